@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,15 +47,21 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
      * @throws IOException also if the tier has a newer format or an unusable record, or if its owner removes an object meanwhile
      */
     public static TierContents of(ObjectStore store) throws IOException {
+        return of(store, record -> true);
+    }
+
+    /** @param counts false for a stream that must not win its name by a later time of creation */
+    public static TierContents of(ObjectStore store, Predicate<StreamRecord> counts) throws IOException {
         List<Stored> claims = claims(store);
         TierListing listing = claims.isEmpty() ? TierListing.of(store) : TierListing.of(store, false);
         Map<String, Stored> lastInFolder = new HashMap<>();
         listing.objects().forEach(object -> lastInFolder.put(StreamObjects.folderOf(object.name()), object));
         List<StoredStream> streams = new ArrayList<>();
-        // Let a Restore choose the streams and segments, as a start would. It writes nothing here. The two functions
-        // say to use the records as they are stored, and that no older events are needed for this listing.
+        // Let a Restore choose the streams and segments, as a start would. It writes nothing here, and needs no
+        // older events.
         Restore restore = new Restore(store, restored -> {});
-        List<Restore.BackedUpStream> chosen = restore.streams(listing, UnaryOperator.identity(), record -> 0);
+        List<Restore.BackedUpStream> chosen =
+                restore.streams(listing, record -> counts.test(record) ? record : record.tombstone(), record -> 0);
         // A restore names the damage of a backup itself.
         if (!claims.isEmpty() && !restore.findings().isEmpty()) {
             throw new IOException(String.join("; ", restore.findings()));

@@ -405,6 +405,17 @@ final class BackupPromises {
                 all.put(new Part(stream.record().id(), member), stream);
             }
         }
+        // A restore finds members by their ids. Those of a deleted stream stay, and seem newer if the clock went back.
+        for (Part part : seen.keySet()) {
+            if (part.member() != BackupSource.WHOLE && !all.containsKey(part)) {
+                ObjectStore folder = folderOf(part.member());
+                TierListing own =
+                        new TierListing(folder.list(StreamObjects.of(part.id()).folder()), false);
+                new Restore(folder, restored -> {})
+                        .streams(own, UnaryOperator.identity(), record -> Long.MAX_VALUE)
+                        .forEach(stream -> all.put(part, stream));
+            }
+        }
         return all;
     }
 

@@ -12,6 +12,7 @@ import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
+import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -183,6 +184,30 @@ class BackupScriptsTest {
             scene.run(120_000);
             assertFalse(backups.run(true, BackupRequests.NOTHING));
             assertEquals(1, scene.world.counts.get("holes in backups"));
+        });
+    }
+
+    @Test
+    void aClusterGetsTheMembersOfAStreamThatWasCreatedAgainAfterTheClockWentBack() throws Exception {
+        NodeScene.play(scene -> {
+            Backups backups = scene.backups();
+            scene.appendToEach(scene.create(StreamKind.PLAIN), 1);
+            long beganMs = scene.world().time.wallMs();
+            History deleted = scene.create(SPREAD);
+            long firstMs = scene.shards().kept(deleted).record().createdMs();
+            scene.appendToEach(deleted, 1);
+            backups.complete();
+            scene.await(scene.writers().delete(deleted));
+            long backMs = scene.world().time.wallMs() - beganMs + 1_000;
+            scene.shards().model.setClockBack(backMs);
+            scene.world().time.stepClock(-backMs);
+            History stream = scene.create(SPREAD);
+            assertTrue(scene.shards().kept(stream).record().createdMs() < firstMs);
+            scene.appendToEach(stream, 2);
+            // This also checks the tier that a cluster's restore makes.
+            backups.complete();
+            String oldMember = "member-0/" + StreamObjects.of(deleted.id).folder();
+            assertTrue(backups.objects().keySet().stream().anyMatch(name -> name.startsWith(oldMember)));
         });
     }
 }

@@ -4,6 +4,7 @@ import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -158,6 +159,30 @@ class DelayedWorkTest {
             scene.await(scene.writers.fold(stream));
             scene.checkWhole(stream);
             assertTrue(scene.world.bucket.keySet().containsAll(late.keySet()), "the only copy of the events stays");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecordThatArrivesAfterItsStreamWasDeletedBringsNothingBack(boolean losesRedis) throws Exception {
+        play(CLUSTER, FOLDERS, scene -> {
+            scene.archive("s", "one");
+            scene.archive("stays", "two");
+            scene.stopAndStart();
+            Map<String, byte[]> late = new TreeMap<>(scene.objects("s/s/"));
+            scene.delete("s");
+            scene.runUntil("the objects are gone", () -> scene.objects("s/s/").isEmpty());
+            scene.run(2_000);
+            scene.kill();
+            scene.world.bucket.putAll(late);
+            if (losesRedis) {
+                scene.emptyRedis();
+            }
+            scene.start();
+            assertFalse(scene.has("s"));
+            assertTrue(scene.has("stays"));
+            scene.runUntil(
+                    "the late objects are gone", () -> scene.objects("s/s/").isEmpty());
         });
     }
 

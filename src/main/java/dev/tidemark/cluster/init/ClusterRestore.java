@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * One run of {@code tidemark cluster restore}, which fills a new cluster's tier from a backup, for any number of
@@ -166,11 +167,12 @@ public final class ClusterRestore {
         // Each member of a spread stream has its own part of the backup, and goes to its own shard.
         for (int member = 0; member < membersMax; member++) {
             MemberStore part = new MemberStore(backup, member);
-            for (TierContents.StoredStream stream : TierContents.of(part).streams()) {
-                if (spread.contains(stream.record().id())
-                        || checkpoints.contains(stream.record().id().name())) {
-                    add(stream, member, part.folder(), wanted);
-                }
+            // The members of a deleted stream stay in a backup, and seem newer if the clock has gone back since.
+            Predicate<StreamRecord> isWanted = record -> spread.contains(record.id())
+                    || checkpoints.contains(record.id().name());
+            for (TierContents.StoredStream stream :
+                    TierContents.of(part, isWanted).streams()) {
+                add(stream, member, part.folder(), wanted);
             }
         }
         return wanted;

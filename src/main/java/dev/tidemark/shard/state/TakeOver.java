@@ -28,6 +28,7 @@ import dev.tidemark.shard.interim.TrustMarker;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.storage.ClusterStorage;
 import dev.tidemark.shard.storage.InterimStorage;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.Term;
@@ -38,6 +39,7 @@ import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -674,7 +676,12 @@ public final class TakeOver {
             ShardRecords records = new ShardRecords(known.result());
             return TierStart.onWorker(vertx, () -> {
                         ofTier().addSpareRecords(known.result().values());
-                        copy(data, owner.result(), records::present);
+                        ObjectStore store = machine.store(url());
+                        try {
+                            copy(data, owner.result(), inTier -> records.present(inTier, store));
+                        } catch (UncheckedIOException e) {
+                            throw Objects.requireNonNull(e.getCause());
+                        }
                         ofTier().findings().forEach(what -> LOG.error("{}: {}", url(), what));
                         ofTier().reserveUnusable(data.archive(), true);
                         // Check whether the previous owner's marker of a clean stop matches what was restored.

@@ -5,6 +5,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ParallelRequests;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides at a take-over which record of each stream is the present one: that in Redis, or that in the tier. Redis gets
@@ -23,6 +25,7 @@ import java.util.function.Predicate;
  */
 public final class ShardRecords {
     private final Map<StreamId, StreamRecord> known;
+    private @Nullable Map<String, Long> buried;
 
     /** @param inRedis the records and tombstones that Redis has */
     public ShardRecords(Map<StreamId, StreamRecord> inRedis) {
@@ -39,9 +42,23 @@ public final class ShardRecords {
         known.putIfAbsent(tombstone.id(), tombstone);
     }
 
-    /** The present record of a stream that the tier has. */
-    public StreamRecord present(StreamRecord inTier) {
-
+    /**
+     * The present record of a stream that the tier has. Lists the tombstones once if Redis lacks a stream, because a
+     * paused owner's record may have arrived after the deletion.
+     */
+    public StreamRecord present(StreamRecord inTier, ObjectStore store) {
+        if (!known.containsKey(inTier.id())
+                && !inTier.deleted()
+                && !inTier.id().name().isShared()) {
+            try {
+                buried = buried == null ? Tombstones.all(store) : buried;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            if (buried.getOrDefault(Tombstones.folderOf(inTier.id()), -1L) >= inTier.madeAnewMs()) {
+                deleted(inTier.tombstone());
+            }
+        }
         // A deletion on either side wins. Otherwise the higher revision does, and Redis's record if they are equal.
         StreamRecord present = known.computeIfPresent(inTier.id(), (id, inRedis) -> {
             if (inTier.deleted() || inRedis.deleted()) {

@@ -8,8 +8,10 @@ import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Objects in the tier that record the deletions of a cluster's streams. After a failover, Redis may be back at an older
@@ -71,10 +73,20 @@ public final class Tombstones {
     }
 
     static boolean has(ObjectStore store, StreamObjects stream, long sinceMs) throws IOException {
-        // A tombstone of an older release has no time in its name, and always counts.
-        return store.list(folderOf(stream)).stream()
-                .map(object -> TIMED.matcher(object.name()))
-                .anyMatch(timed -> !timed.matches() || Long.parseLong(timed.group(1)) >= sinceMs);
+        return store.list(folderOf(stream)).stream().anyMatch(object -> timeOf(object) >= sinceMs);
+    }
+
+    /** The time of each stream's newest tombstone, by {@link #folderOf(StreamId)}. */
+    static Map<String, Long> all(ObjectStore store) throws IOException {
+        return store.list(ROOT).stream()
+                .collect(Collectors.toMap(
+                        object -> object.name().replaceFirst("[^/]*$", ""), Tombstones::timeOf, Math::max));
+    }
+
+    /** A tombstone of an older release has no time in its name, and always counts. */
+    private static long timeOf(ObjectStore.Stored tombstone) {
+        Matcher timed = TIMED.matcher(tombstone.name());
+        return timed.matches() ? Long.parseLong(timed.group(1)) : Long.MAX_VALUE;
     }
 
     void add(StreamId stream) throws IOException {
