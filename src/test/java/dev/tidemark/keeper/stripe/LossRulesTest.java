@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -359,5 +360,36 @@ class LossRulesTest {
     @MethodSource
     void rulesAfterTheLoad(Row<Losses> row) {
         assertEquals(row.expected, facts(row.change).losses());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # stripes | the key's last id; -1 for no key | its newest ordinal; 0 for none | is older
+            1 | -1 | 0 | true
+            1 | 10 | 1 | true
+            1 | 20 | 2 | false
+            1 | 20 | 0 | false
+            2 | -1 | 0 | true
+            2 | 0  | 0 | true
+            2 | 10 | 1 | true
+            2 | 15 | 2 | false
+            2 | 15 | 0 | false
+            """)
+    void anOlderKeyIsALossAfterAKillAndOnlyFencedAfterACleanStop(
+            int stripes, long lastMs, long ordinal, boolean isOlder) {
+        Facts facts = facts(f -> {
+            f.stripes = stripes;
+            f.acknowledged = 0;
+            f.isExact = false;
+            f.hasKey = lastMs >= 0;
+            f.keyHas(lastMs > 0 ? at(lastMs) : ZERO, ordinal > 0 ? new Event[] {event(ordinal, lastMs)} : new Event[0]);
+        });
+        assertEquals(isOlder ? at(900) : ZERO, EndRule.KEY_IS_OLDER.through.apply(facts.evidence()));
+        assertFalse(LossRules.olderKeyNeedsFence(facts.evidence()));
+        facts.isAllFolded = true;
+        assertEquals(ZERO, EndRule.KEY_IS_OLDER.through.apply(facts.evidence()));
+        assertEquals(isOlder, LossRules.olderKeyNeedsFence(facts.evidence()));
+        facts.isExact = true;
+        assertFalse(LossRules.olderKeyNeedsFence(facts.evidence()));
     }
 }

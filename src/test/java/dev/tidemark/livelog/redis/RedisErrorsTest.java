@@ -128,4 +128,23 @@ final class RedisErrorsTest {
         assertFalse(RedisErrors.asksForNewConnection(ErrorType.create("OOM command not allowed")));
         assertTrue(RedisErrors.isNoScript(ErrorType.create("NOSCRIPT No matching script. Please use EVAL.")));
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            NOAUTH Authentication required.          | login
+            NOPERM this user has no permissions      | unavailable
+            ERR unknown command 'ROLE'               | unavailable
+            OOM command not allowed                  | ''
+            ERR syntax error                         | ''
+            NOSCRIPT No matching script.             | script
+            """)
+    void eachRefusalHasOneRemedy(String text, String remedy) {
+        Throwable error = ErrorType.create(text);
+        assertEquals(
+                remedy,
+                (RedisErrors.asksForLogIn(error) ? "login" : "")
+                        + (RedisErrors.isUnavailable(RedisErrors.of(error)) ? "unavailable" : "")
+                        + (RedisErrors.isNoScript(error) ? "script" : ""));
+        assertFalse(RedisErrors.isUnavailable(new IOException(text)) || RedisErrors.isNoScript(new IOException(text)));
+    }
 }

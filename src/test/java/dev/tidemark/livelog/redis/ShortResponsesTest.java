@@ -2,6 +2,7 @@ package dev.tidemark.livelog.redis;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
@@ -75,5 +76,16 @@ class ShortResponsesTest {
             handler.allResponded();
         }
         assertTrue(parsed > 1_000, parsed + " parsed");
+    }
+
+    @Test
+    void eachWholeShortResponseIsParsedHereAndEachReadIsReported() {
+        int[] reads = {0};
+        EmbeddedChannel own = new EmbeddedChannel(new ShortResponses(Runnable::run, this::encode, () -> reads[0]++));
+        for (int length = 10; length < 100; length++) {
+            assertFalse(own.writeInbound(Unpooled.copiedBuffer(bulk("x".repeat(length)), ISO_8859_1)));
+        }
+        assertFalse(own.writeInbound(Unpooled.copiedBuffer("+OK\r\n", ISO_8859_1)));
+        assertEquals(List.of(91, 91), List.of(parsed, reads[0]));
     }
 }

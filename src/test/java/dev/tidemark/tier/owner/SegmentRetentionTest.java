@@ -2,6 +2,7 @@ package dev.tidemark.tier.owner;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.Position;
@@ -127,5 +128,32 @@ class SegmentRetentionTest {
                         -1,
                         -1));
         assertEquals(3, expired(journal, Map.of(), segments(SegmentRetentionTest::day), -1, -1, 2, -1));
+    }
+
+    @Test
+    void theSegmentsThatAStartNeedsForItsWindowStay() {
+        TierIndex.Copied copy = segments(n -> n < 9
+                ? new Position(day(0).ms() + DAY_MS / 2 - (9 - n) * 600_000L, 0)
+                : new Position(day(0).ms() + DAY_MS / 2, 0));
+        assertEquals(9, expired(new StreamName("s"), Map.of(), copy, 9, 9, -1, 9));
+        assertEquals(6, expired(new StreamName("s"), Map.of(Setting.ACCEPTANCE_WINDOW, 1_800_000L), copy, 9, 9, -1, 9));
+    }
+
+    /** Segments of one hour go together with their file. Of a longer file, each goes as the limit demands. */
+    @ParameterizedTest
+    @CsvSource({"hourly, 5", "daily, 1"})
+    void aSizeLimitRemovesAnHoursSegmentsTogether(String roll, int removed) {
+        TierIndex.Copied copy = segments(n -> new Position(day(n / 5).ms() + 1 + n, 0));
+        copy = new TierIndex.Copied(copy.segments(), new CopiedPages.Start(Position.ZERO, 0, day(0)));
+        assertEquals(
+                removed,
+                expired(
+                        new StreamName("s"),
+                        Map.of(Setting.ARCHIVE_MAX_BYTES, 999L, Setting.ROLL, roll),
+                        copy,
+                        9,
+                        9,
+                        -1,
+                        -1));
     }
 }

@@ -1,0 +1,86 @@
+package dev.tidemark.fold;
+
+import static dev.tidemark.keeper.KeeperWorld.succeeded;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.livelog.FakeLiveLog.Command;
+import dev.tidemark.livelog.LiveLogException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The limits of a live log hold for events of 10 bytes that were folded, but not trimmed, before a start. */
+class TrimPlannerTest {
+
+    private static final NewEvent EVENT = NewEvent.json("1234567890".getBytes(UTF_8));
+
+    private static void append(FoldWorld world, int stripes, int events) {
+        for (int n = 0; n < events; n += 10) {
+            succeeded(world.keeper.append(n / 10 % stripes, Collections.nCopies(10, EVENT)));
+            world.keeper.pass(1);
+        }
+        world.keeper.pass(100);
+        world.keeper.seal();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # stripes | live_max_events | live_max_bytes | tail_capacity | events before and after the start | least and most that stay
+            1 | 105  |       | 200 | 2000 | 10  | 105  | 105
+            1 | 200  |       | 200 | 2000 | 10  | 200  | 200
+            1 | 1205 |       | 16  | 2000 | 10  | 1205 | 1510
+            1 | 1205 |       | 2000 | 2000 | 10 | 1205 | 1205
+            1 | 2010 |       | 16  | 2000 | 10  | 2010 | 2010
+            1 | 5    |       | 16  | 2000 | 10  | 5    | 5
+            2 | 1205 |       | 16  | 3000 | 20  | 1205 | 2020
+            2 | 105  |       | 200 | 3000 | 20  | 105  | 1020
+            1 |      | 12000 | 16  | 2000 | 10  | 1010 | 1200
+            1 |      | 10100 | 16  | 2000 | 10  | 1010 | 1010
+            1 |      | 20100 | 16  | 2000 | 10  | 2010 | 2010
+            1 |      | 3000  | 16  | 2000 | 10  | 10   | 300
+            2 |      | 25000 | 16  | 3000 | 20  | 1500 | 2500
+            1 | 705  | 12000 | 800 | 2000 | 10  | 705  | 1010
+            """)
+    void theLiveLogShrinksToItsLimit(
+            int stripes, Long events, Long bytes, long capacity, int before, int after, int least, int most) {
+        FoldWorld world = new FoldWorld(Map.of(
+                Setting.STRIPES,
+                (long) stripes,
+                Setting.TAIL_CAPACITY,
+                capacity,
+                Setting.LIVE_MAX_EVENTS,
+                Objects.requireNonNullElse(events, 1_000_000L),
+                Setting.LIVE_MAX_BYTES,
+                Objects.requireNonNullElse(bytes, 1L << 30)));
+        append(world, stripes, before);
+        world.keeper.liveLog.refuseNext(Command.TRIM, LiveLogException.Kind.NOT_NOW, 1);
+        succeeded(world.run());
+        world.killAndRestart(0);
+        append(world, stripes, after);
+        for (int cycle = 0; cycle < 8; cycle++) {
+            succeeded(world.run());
+        }
+
+        List<Position> live = IntStream.range(0, stripes)
+                .mapToObj(stripe ->
+                        world.keeper.liveLog.events(world.keeper.liveStream().stripe(stripe)))
+                .flatMap(List::stream)
+                .map(Event::id)
+                .sorted()
+                .toList();
+        assertEquals(before + after, world.archived().size());
+        assertTrue(live.size() >= least && live.size() <= most, live.size() + " events stay");
+        assertEquals(before + after - live.size(), world.fold().liveFloorOrdinal());
+        assertEquals(live.get(0), world.fold().firstLive());
+    }
+}
