@@ -8,6 +8,7 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -22,6 +23,7 @@ import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.ManagedLiveLog;
+import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.read.World;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
@@ -38,6 +40,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -243,5 +246,34 @@ class SweeperTest {
         pass(4_200);
         assertTrue(steps.contains("sweepSegments b"));
         assertFalse(steps.contains("sweepFolder b"));
+    }
+
+    @Test
+    void theOldestErasureOfTheStreamsThatAreLeftCounts() {
+        erase("a");
+        pass(4_100);
+        erase("b");
+        pass(1_000);
+        assertEquals(1_000, sweeper.lagMs());
+    }
+
+    /** A page has 128 entries. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 128, 129, 300})
+    void anErasedEntryIsFoundOnAnyPageOfTheLiveLog(int erasedAt) {
+        erased = erasedAt - 1;
+        List<Event> events = IntStream.rangeClosed(1, 300)
+                .mapToObj(n -> new Position(World.START_MS, n))
+                .map(id ->
+                        new Event(id, id, id.seq(), Event.NO_TIME, false, "application/json", null, new byte[] {'1'}))
+                .toList();
+        assertTrue(redis.connect(() -> {})
+                .compose(appender -> appender.append(stream("b").stripe(0), NewEntries.plain(events)))
+                .succeeded());
+        erase("b");
+        outcomes.put("trim b", Future.failedFuture("no fold"));
+        pass(4_100);
+        assertEquals("b", unswept());
+        assertEquals(new Position(World.START_MS, erasedAt).next(), stream("b").sweepsBelow());
     }
 }

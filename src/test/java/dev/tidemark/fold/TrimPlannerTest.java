@@ -63,7 +63,9 @@ class TrimPlannerTest {
                 Setting.LIVE_MAX_BYTES,
                 Objects.requireNonNullElse(bytes, 1L << 30)));
         append(world, stripes, before);
-        world.keeper.liveLog.refuseNext(Command.TRIM, LiveLogException.Kind.NOT_NOW, 1);
+        if (least < before) {
+            world.keeper.liveLog.refuseNext(Command.TRIM, LiveLogException.Kind.NOT_NOW, 1);
+        }
         succeeded(world.run());
         world.killAndRestart(0);
         append(world, stripes, after);
@@ -82,5 +84,16 @@ class TrimPlannerTest {
         assertTrue(live.size() >= least && live.size() <= most, live.size() + " events stay");
         assertEquals(before + after - live.size(), world.fold().liveFloorOrdinal());
         assertEquals(live.get(0), world.fold().firstLive());
+
+        // The sizes are known now, so further trims need no pages from Redis.
+        int pages = world.keeper.liveLog.executed(Command.RANGE_REVERSE);
+        for (int round = 0; round < 15; round++) {
+            append(world, stripes, 100);
+            succeeded(world.run());
+            long stay = before + after + 100 * (round + 1) - world.fold().liveFloorOrdinal();
+            assertTrue(bytes == null || 10 * stay <= bytes, stay + " events stay");
+            assertTrue(events == null || bytes != null || stay >= events, stay + " events stay");
+        }
+        assertEquals(pages, world.keeper.liveLog.executed(Command.RANGE_REVERSE));
     }
 }
