@@ -147,7 +147,7 @@ public record LiveLogKeys(String prefix) {
         return to.append(prefix).append(":{").append(stream.redisName()).append("}:archived");
     }
 
-    /** Appends {@link #seamText(StreamId, Position)}, and returns {@code to}. */
+    /** Appends the value of {@link #archived}: the watermark as event id and as entry id, and the generation. */
     public static StringBuilder seamText(StreamId stream, Position watermark, StringBuilder to) {
         EventId.of(watermark).appendTo(to).append(' ');
         to.append(watermark.ms()).append('-').append(watermark.seq()).append(' ');
