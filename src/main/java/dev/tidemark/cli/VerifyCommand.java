@@ -363,16 +363,16 @@ final class VerifyCommand implements Callable<Integer> {
         streams += isHidden ? 0 : 1;
     }
 
+    private void damage(String kind, String what) {
+        finding(true, kind, /* file= */ null, /* event= */ null, what);
+    }
+
     /**
      * Prints a finding.
      *
      * @param damage false if the finding is only for information
      * @param file name of the file, or null
      */
-    private void damage(String kind, String what) {
-        finding(true, kind, /* file= */ null, /* event= */ null, what);
-    }
-
     private void finding(boolean damage, String kind, @Nullable String file, @Nullable String event, String what) {
         if (damage) {
             damages++;

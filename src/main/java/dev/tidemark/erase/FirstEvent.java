@@ -26,7 +26,7 @@ final class FirstEvent {
         }
     }
 
-    /** Like {@link #event}, with the damage before that event. */
+    /** Finds the first event of a scan, and the damage before it. */
     static Future<Found> find(Reads.Scan scan, boolean isFalling) {
         return find(scan, isFalling, Position.ZERO);
     }

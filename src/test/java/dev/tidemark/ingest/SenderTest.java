@@ -130,7 +130,7 @@ class SenderTest {
                 assertThrows(Problem.class, () -> AddedHeaders.to(List.of(largest), null, APPENDER, PARSER))
                         .kind());
         List<NewEvent> full =
-                Collections.nCopies((int) (Limits.DEFAULT.bodyBytesMax() / 1_024), NewEvent.json(new byte[1_024]));
+                Collections.nCopies(Limits.DEFAULT.bodyBytesMax() / 1_024, NewEvent.json(new byte[1_024]));
         assertEquals(
                 Problem.Kind.TOO_LARGE,
                 assertThrows(Problem.class, () -> AddedHeaders.to(full, null, APPENDER, PARSER))

@@ -35,15 +35,20 @@ record CopyState(int bits) {
          */
         UNCHECKED,
         /** The tier has no copy of a reservation that was written to this run of Redis. */
-        NEW_RUN
+        NEW_RUN;
+
+        @SuppressWarnings("EnumOrdinal") // The bits are never stored.
+        private int bit() {
+            return 1 << ordinal();
+        }
     }
 
     boolean is(Flag flag) {
-        return (bits & (1 << flag.ordinal())) != 0;
+        return (bits & flag.bit()) != 0;
     }
 
     CopyState with(Flag flag, boolean isSet) {
-        return new CopyState(isSet ? bits | (1 << flag.ordinal()) : bits & ~(1 << flag.ordinal()));
+        return new CopyState(isSet ? bits | flag.bit() : bits & ~flag.bit());
     }
 
     /** @param isToSpare true if the last reservation lists replicas, and the new primary isn't one of them */
