@@ -26,7 +26,7 @@ final class FirstEvent {
         }
     }
 
-    /** Finds the first event of a scan, and the damage before it. */
+    /** Finds the first event of a scan, and the damage before it. A falling read skips a finish. */
     static Future<Found> find(Reads.Scan scan, boolean isFalling) {
         return find(scan, isFalling, Position.ZERO);
     }
