@@ -57,6 +57,7 @@ class RestoreIT {
     Path dir;
 
     private final List<String> holes = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
     private final ArchiveFiles files = new ArchiveFiles();
     private final List<Restore.Restored> restored = new ArrayList<>();
 
@@ -88,6 +89,7 @@ class RestoreIT {
         }
         long bytes = backup.add(archive.id(), new ByteArrayInputStream(segment.toByteArray()), () -> {});
         holes.addAll(backup.holes());
+        warnings.addAll(backup.warnings());
         return bytes;
     }
 
@@ -294,6 +296,80 @@ class RestoreIT {
         Backup backup = Backup.open(store(), hole -> {});
         assertThrows(IOException.class, () -> backup.markMissingAsDeleted(Set.of()));
         backup.markMissingAsDeleted(Set.of(archive.id()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1", "10000", "10001", "20001"})
+    void aCheckReadsEveryPage(int count) throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        List<Event> events = Sample.run(0, 1, count);
+        for (int from = 0; from < count; from += 5_000) {
+            ArchiveContract.fold(archive, events.subList(from, Math.min(count, from + 5_000)));
+        }
+        long bytes = backUp(archive);
+
+        assertEquals(
+                new BackupCheck.Checked(
+                        archive.id(),
+                        -1,
+                        1,
+                        bytes,
+                        count,
+                        events.get(0).id(),
+                        events.get(count - 1).id(),
+                        List.of()),
+                check());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,true", "2,true", "1,false"})
+    void aCheckNamesTheSegmentAndCountsItsEvents(int day, boolean isDamaged) throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        for (int i = 0; i < 4; i++) {
+            ArchiveContract.fold(archive, Sample.run(i * Sample.DAY_MS, i * 100 + 1, 100));
+            assertTrue(backUp(archive) > 0);
+        }
+        String name = store().list("s/").stream()
+                .map(ObjectStore.Stored::name)
+                .filter(object -> object.endsWith(".seg"))
+                .toList()
+                .get(day);
+        Path file = dir.resolve("backup").resolve(name);
+        if (isDamaged) {
+            ArchiveFiles.flip(file, Files.size(file) / 2);
+        } else {
+            Files.delete(file);
+        }
+
+        List<String> damage = check().damage();
+        assertEquals(1, damage.stream().filter(what -> what.contains(name)).count(), damage::toString);
+        assertEquals(
+                isDamaged,
+                damage.stream().anyMatch(what -> what.contains("can't be read: " + name + " is damaged")),
+                damage::toString);
+        assertTrue(damage.stream().noneMatch(what -> what.contains("was copied")), damage::toString);
+        assertEquals("100 events are missing", damage.get(damage.size() - 1));
+    }
+
+    @Test
+    void damageOnTheServerIsReportedByTheRunAndByTheCheck() throws IOException {
+        Path root = dir.resolve("archive");
+        List<Event> events = files.days(root, 2, EACH);
+        ArchiveFiles.flip(ArchiveFiles.file(root, 0), ArchiveFiles.find(ArchiveFiles.file(root, 0), "{\"n\":77}"));
+        StreamArchive archive = files.open(root);
+        assertTrue(backUp(archive) > 0);
+
+        assertEquals(1, warnings.size());
+        assertTrue(warnings.get(0).contains("has a gap"), warnings::toString);
+        assertEquals(events.size() - 1, check().events());
+        assertTrue(check().damage().get(0).endsWith(".seg was copied"), check()::toString);
+    }
+
+    @Test
+    void theTierOfAClusterGetsAHint() throws IOException {
+        assertEquals("", new BackupCheck(store()).hintAtShards());
+        store().putText("shard-0/any", "", dir.resolve("scratch"));
+        assertTrue(new BackupCheck(store()).hintAtShards().contains("/shard-0"));
     }
 
     @Test
