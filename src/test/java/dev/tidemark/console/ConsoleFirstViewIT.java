@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a new user sees first, with the bundled Redis. */
+/** The first view of the console, with the bundled Redis. */
 @Nightly
 @Timeout(Waiting.TEST_DEADLINE_S)
 class ConsoleFirstViewIT {

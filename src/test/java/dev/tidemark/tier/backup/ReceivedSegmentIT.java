@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a backup learns from a segment before it stores it. A digit stands for an event in that millisecond. */
+/** The checks of a segment before a backup stores it. A digit stands for an event in that millisecond. */
 class ReceivedSegmentIT {
     @TempDir
     Path dir;

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which streams and journals of a backup exist with {@code --with-deleted}, and which of them a check reads. */
+/** The streams and journals of a backup with {@code --with-deleted}, and the check of them. */
 class UndeletedViewTest {
     private static final StreamName ROOM = new StreamName("room.1");
     private static final StreamName OTHER = new StreamName("other");
@@ -229,7 +229,7 @@ class UndeletedViewTest {
 
     @Test
     void aSpreadStreamComesBackInEachMember() throws IOException {
-        StreamId older = spread(1);
+        StreamId older = deleted(spread(1));
         spread(2);
         ObjectStore view = view(exactly(older));
 
@@ -249,7 +249,7 @@ class UndeletedViewTest {
             }
             backup.member(i).record(id, text);
         }
-        return createdMs == 1 ? deleted(id) : id;
+        return id;
     }
 
     @Test
