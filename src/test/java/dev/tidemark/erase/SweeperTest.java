@@ -9,6 +9,7 @@ import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -130,6 +131,17 @@ class SweeperTest {
         steps.clear();
     }
 
+    private void fillLiveLog(String name, int count, int bytesEach) {
+        byte[] payload = new byte[bytesEach];
+        List<Event> events = IntStream.rangeClosed(1, count)
+                .mapToObj(n -> new Position(World.START_MS, n))
+                .map(id -> new Event(id, id, id.seq(), Event.NO_TIME, false, "text/plain", null, payload))
+                .toList();
+        assertTrue(redis.connect(() -> {})
+                .compose(appender -> appender.append(stream(name).stripe(0), NewEntries.plain(events)))
+                .succeeded());
+    }
+
     private void pass(long ms) {
         for (long left = ms; left > 0; left -= 100) {
             world.elapse(100);
@@ -246,6 +258,10 @@ class SweeperTest {
         pass(4_200);
         assertTrue(steps.contains("sweepSegments b"));
         assertFalse(steps.contains("sweepFolder b"));
+
+        steps.clear();
+        pass(WITHIN_MS);
+        assertEquals(List.of(), steps);
     }
 
     @Test
@@ -262,18 +278,72 @@ class SweeperTest {
     @ValueSource(ints = {1, 128, 129, 300})
     void anErasedEntryIsFoundOnAnyPageOfTheLiveLog(int erasedAt) {
         erased = erasedAt - 1;
-        List<Event> events = IntStream.rangeClosed(1, 300)
-                .mapToObj(n -> new Position(World.START_MS, n))
-                .map(id ->
-                        new Event(id, id, id.seq(), Event.NO_TIME, false, "application/json", null, new byte[] {'1'}))
-                .toList();
-        assertTrue(redis.connect(() -> {})
-                .compose(appender -> appender.append(stream("b").stripe(0), NewEntries.plain(events)))
-                .succeeded());
+        fillLiveLog("b", 300, 1);
         erase("b");
         outcomes.put("trim b", Future.failedFuture("no fold"));
         pass(4_100);
         assertEquals("b", unswept());
         assertEquals(new Position(World.START_MS, erasedAt).next(), stream("b").sweepsBelow());
+    }
+
+    /** No fold trims these entries. Redis blanks at most 10,000 of them, and 8 MiB. */
+    @ParameterizedTest
+    @CsvSource({"10000, 1, true", "10001, 1, false", "7, 1048576, true", "9, 1048576, false"})
+    void anEntryAboveTheWatermarkIsBlankedOnlyInASmallLiveLog(int events, int bytesEach, boolean isBlanked) {
+        fillLiveLog("b", events, bytesEach);
+        erase("b");
+
+        pass(9_100);
+
+        assertEquals(isBlanked ? "" : "b", unswept());
+        assertEquals(isBlanked ? 1 : 11, Collections.frequency(steps, "trim b"));
+        assertEquals(
+                isBlanked,
+                ReservedType.isErased(redis.events(stream("b").stripe(0)).get(0).type()));
+        assertEquals(!isBlanked, sweeper.warning().endsWith("until a later one is archived"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, true", "b, true", "c, true", "a, false", "b, false", "c, false"})
+    void aDeletedStreamIsNotSweptAndCountsNoLonger(String name, boolean isReported) {
+        NAMES.forEach(this::erase);
+        KeeperStream deleted = stream(name);
+        var unused = streams.delete(deleted.name());
+        if (isReported) {
+            sweeper.changed(deleted);
+            assertEquals(2, sweeper.singles());
+        }
+
+        pass(4_100);
+
+        assertEquals(0, sweeper.lagMs());
+        assertEquals(
+                NAMES.stream().filter(other -> !other.equals(name)).toList(),
+                NAMES.stream()
+                        .filter(any -> steps.contains("sweepFolder " + any))
+                        .toList());
+    }
+
+    @Test
+    void theErasureOfADeletedStreamIsNeverOverdue() {
+        erase("b");
+        pass(1_000);
+        KeeperStream deleted = stream("b");
+        var unused = streams.delete(deleted.name());
+
+        sweeper.changed(deleted);
+
+        assertEquals(0, sweeper.lagMs());
+    }
+
+    @Test
+    void aSweepIsOverdueOnlyAfterItsTime() {
+        erase("b");
+        holding.add("isLeavingQueue b");
+
+        pass(WITHIN_MS);
+        assertEquals("", sweeper.warning());
+        pass(100);
+        assertFalse(sweeper.warning().isEmpty());
     }
 }
