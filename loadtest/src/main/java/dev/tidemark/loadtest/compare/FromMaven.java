@@ -1,5 +1,6 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.compare.measure.CompareOptions;
 import dev.tidemark.loadtest.system.RedisServer;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
@@ -21,7 +22,7 @@ public final class FromMaven {
 
     public static void main(String[] unused) throws IOException, InterruptedException {
         List<String> arguments = new ArrayList<>(arguments(System.getProperties()));
-        CompareOptions options = CompareOptions.parse(arguments.toArray(String[]::new));
+        CompareOptions options = CommandLine.parse(arguments.toArray(String[]::new));
         arguments.addAll(List.of("--fsync", configuredFsync(options.jar(), options.data(), options.serverArguments())));
         Compare.main(arguments.toArray(String[]::new));
     }

@@ -11,39 +11,10 @@ import java.util.function.UnaryOperator;
  * two comments with its name. A run whose sections are written singly names them like {@code fleet: rate}.
  */
 record ResultsFile(Path file) {
-    static final String COMPARISON = "comparison";
     /** The published page, of {@link Section}s. */
     static final Path PAGE = Path.of("loadtest/RESULTS.md");
     /** The full reports that the page's figures come from. */
     static final Path REPORTS = Path.of("loadtest/target/reports.md");
-    /** Parts in the order in which new ones are put in. */
-    static final List<String> PARTS = List.of(
-            "crowd",
-            "singles",
-            COMPARISON,
-            "streams",
-            "archive",
-            "start",
-            "fresh",
-            "growth",
-            "builds",
-            "access",
-            "cluster",
-            "filters",
-            "groups",
-            "keys",
-            "later",
-            "clients",
-            "fleet",
-            "aged",
-            "quiet",
-            "collections",
-            "sweep",
-            "protocol",
-            "many",
-            "finished",
-            "passing",
-            "many-cluster");
 
     private static final String HEAD = """
             # Results
@@ -73,7 +44,8 @@ record ResultsFile(Path file) {
             return whole.substring(0, from) + block + whole.substring(to + end.length());
         }
         int at = whole.length();
-        for (String later : PARTS.subList(PARTS.indexOf(part.split(":", 2)[0]) + 1, PARTS.size())) {
+        List<String> order = Runs.ALL.stream().map(run -> run.name).toList();
+        for (String later : order.subList(order.indexOf(part.split(":", 2)[0]) + 1, order.size())) {
             int there = whole.indexOf("<!-- " + later + " -->");
             at = there >= 0 ? Math.min(at, there) : at;
         }

@@ -1,5 +1,7 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.compare.report.Report;
+import dev.tidemark.loadtest.compare.streams.StreamCell;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -15,11 +17,11 @@ import java.util.regex.Pattern;
  * @param template from {@code sections.txt}. {@code {row > column}} stands for a {@linkplain Report#cell cell} without its brackets,
  *     {@code {row > column > brackets}} for their content, and {@code {/pattern}} for a {@linkplain Report#match match}.
  */
-record Section(String template) {
+public record Section(String template) {
     private static final Pattern FIGURE = Pattern.compile("\\{([^}]+)}");
 
     /** Empty if the page has no section for this part. */
-    static Optional<Section> of(String part) throws IOException {
+    public static Optional<Section> of(String part) throws IOException {
         try (InputStream in = Objects.requireNonNull(Section.class.getResourceAsStream("/sections.txt"))) {
             return Pattern.compile("(?s)<!-- " + Pattern.quote(part) + " -->(.*?)(<!--|$)")
                     .matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8))
@@ -43,7 +45,7 @@ record Section(String template) {
      *
      * @param release of the measured jar
      */
-    String into(String page, String part, Report report, String release, String machine) {
+    public String into(String page, String part, Report report, String release, String machine) {
         String text = FIGURE.matcher(template)
                 .replaceAll(found ->
                         Matcher.quoteReplacement(figure(report, found.group(1)).orElse("(not measured)")));

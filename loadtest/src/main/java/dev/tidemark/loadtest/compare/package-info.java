@@ -1,4 +1,4 @@
-/** Compares Tidemark with what people would use instead: one system under load at a time, the same jobs, the same payload. */
+/** The command {@code loadtest/compare}: its table of runs, and its files of results. Each subject has an inner package. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.loadtest.compare;

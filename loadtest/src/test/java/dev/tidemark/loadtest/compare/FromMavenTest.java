@@ -2,6 +2,8 @@ package dev.tidemark.loadtest.compare;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.loadtest.compare.measure.CompareOptions;
+import dev.tidemark.loadtest.compare.measure.Job;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +27,7 @@ class FromMavenTest {
         properties.setProperty("serverArgs", "--config  everysec.yaml");
 
         CompareOptions options =
-                CompareOptions.parse(FromMaven.arguments(properties).toArray(String[]::new));
+                CommandLine.parse(FromMaven.arguments(properties).toArray(String[]::new));
 
         assertEquals(Set.of(Job.APPEND_BATCHES, Job.TAIL, Job.TAIL_LATENCY), options.jobs());
         assertEquals(List.of("tidemark", "redis"), options.peers());

@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.loadtest.compare.archive.SeamFigures;
+import dev.tidemark.loadtest.compare.measure.Job;
+import dev.tidemark.loadtest.compare.report.LineChart;
+import dev.tidemark.loadtest.compare.server.FreshRun;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -48,8 +52,8 @@ class ReadingsTest {
     void wrongOptionsAreNamed() {
         for (List<String> wrong : List.of(
                 List.of("--round", "3"), List.of("--rounds"), List.of("--rounds", "0"), List.of("--fsync", "never"))) {
-            IllegalArgumentException refused = assertThrows(
-                    IllegalArgumentException.class, () -> CompareOptions.parse(wrong.toArray(String[]::new)));
+            IllegalArgumentException refused =
+                    assertThrows(IllegalArgumentException.class, () -> CommandLine.parse(wrong.toArray(String[]::new)));
             assertFalse(String.valueOf(refused.getMessage()).isEmpty());
         }
     }

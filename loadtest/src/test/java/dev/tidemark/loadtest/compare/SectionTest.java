@@ -4,6 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.loadtest.compare.report.Figures;
+import dev.tidemark.loadtest.compare.report.Measure;
+import dev.tidemark.loadtest.compare.report.Report;
+import dev.tidemark.loadtest.compare.report.Side;
+import dev.tidemark.loadtest.compare.streams.StreamCell;
+import dev.tidemark.loadtest.compare.systems.ComparisonText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
