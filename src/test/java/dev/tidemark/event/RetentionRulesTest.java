@@ -31,6 +31,7 @@ class RetentionRulesTest {
         assertEquals(
                 goes,
                 rules.removes(new RetentionRules.Oldest(new Position(newestMs, 0), longBytes, laterBytes), bytes));
+        assertEquals(goes || bytes > 1_000, rules.mayRemove(new Position(newestMs, 0), bytes));
     }
 
     @Test
@@ -85,5 +86,24 @@ class RetentionRulesTest {
             }
         }
         assertTrue(cuts > 1_000, "only " + cuts + " rounds have pruned");
+    }
+
+    /** One member has 100 bytes at 1 ms and then 500; the other has 200 at 2 ms, 200 at 3 ms and then 500. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            files of a day go down to the limit        | 1200 | 999 | 9 | 2
+            the cut ends with the named bytes          |  100 | 100 | 9 | 1
+            a newest piece across the cut isn't kept   |  800 | 999 | 0 | 1
+            a smaller limit needs less of it           |  500 | 999 | 0 | 3
+            """)
+    void theCutOfASpreadStream(String name, long limit, long named, long shortThroughMs, long cutMs) {
+        List<ArchiveSize> members = List.of(
+                ArchiveSize.of(600, List.of(new Piece(new Position(1, 0), 100)), named),
+                ArchiveSize.of(
+                        900, List.of(new Piece(new Position(2, 0), 200), new Piece(new Position(3, 0), 200)), named));
+
+        assertEquals(
+                new Position(cutMs, 0),
+                new RetentionRules(limit, Position.ZERO).cut(members, named, new Position(shortThroughMs, 0)));
     }
 }

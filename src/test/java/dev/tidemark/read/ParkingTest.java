@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.TimingWheel;
 import io.vertx.core.Promise;
 import java.lang.reflect.Proxy;
@@ -40,6 +41,7 @@ class ParkingTest {
     private final Queue<Promise<Quiet>> checks = new ArrayDeque<>();
     private final Queue<Promise<Quiet>> polls = new ArrayDeque<>();
     private final List<Inner> inners = new ArrayList<>();
+    private final ClientMemory memory = ClientMemory.unlimited();
     private int releases;
     private int subscribers;
 
@@ -53,12 +55,8 @@ class ParkingTest {
         return response.future();
     });
 
-    private final Parking parking = new Parking(
-            reads,
-            ManyStreamPorts.of(world, IDLE_MS, more -> subscribers += more),
-            ClientMemory.unlimited(),
-            world,
-            wheel);
+    private final Parking parking =
+            new Parking(reads, ManyStreamPorts.of(world, IDLE_MS, more -> subscribers += more), memory, world, wheel);
 
     /** An ordinary subscription, with the calls that it has got. */
     private static final class Inner {
@@ -280,5 +278,69 @@ class ParkingTest {
         world.drain();
         inners.get(0).to.closed(Problem.noStream(id.name()), END);
         assertEquals(Problem.noStream(id.name()).getMessage(), page.problem.getMessage());
+    }
+
+    @Test
+    void aPollHoldsMemoryOnlyWhileItRuns() {
+        Subscription subscription = parked(page, null);
+        long held = memory.bytes(MemoryUse.SUBSCRIPTIONS);
+        respond(polls, IDLE);
+        assertEquals(held, memory.bytes(MemoryUse.SUBSCRIPTIONS));
+
+        subscription.close();
+        respond(polls, IDLE);
+
+        assertTrue(held > 0);
+        assertEquals(0, memory.bytes(MemoryUse.SUBSCRIPTIONS));
+    }
+
+    @Test
+    void aParkedSubscriptionShowsTheSeamOfTheLastResponse() {
+        Subscription subscription = subscribe(page, "earliest", -1, null);
+        inners.get(0).to.hello(id, END, SEAM);
+        inners.get(0).to.caughtUp(END);
+        pass(IDLE_MS + 600);
+
+        for (Queue<Promise<Quiet>> calls : List.of(checks, polls, polls)) {
+            Seam newer = world.append(1).reads().knownSeam(world);
+            respond(calls, new Quiet(newer, true));
+            assertEquals(newer, subscription.seam());
+        }
+    }
+
+    @Test
+    void aWokenSubscriptionStartsBeforeNewOnesAndAClosedOneNever() {
+        AtomicBoolean hasRoom = new AtomicBoolean(true);
+        ConnectionScheduler shared = new ConnectionScheduler(hasRoom::get, world);
+        var unused = parked(page, shared);
+        hasRoom.set(false);
+        subscribe(new Recorder(), "earliest", 1, shared).close();
+        unused = subscribe(new Recorder(), "earliest", 2, shared);
+        respond(polls, Quiet.NO);
+
+        hasRoom.set(true);
+        shared.drained();
+        world.drain();
+
+        assertEquals(
+                List.of(END.toString(), "earliest"),
+                inners.stream().map(inner -> inner.request.after()).toList());
+        assertEquals(2, inners.get(1).request.tail());
+    }
+
+    @Test
+    void aSubscriptionThatClosesInTheQueueOfWritersHoldsUpNoOther() {
+        AtomicBoolean hasRoom = new AtomicBoolean(true);
+        ConnectionScheduler shared = new ConnectionScheduler(hasRoom::get, world);
+        Subscription first = subscribe(new Recorder(), "earliest", -1, shared);
+        var unused = subscribe(page, "earliest", -1, shared);
+        inners.forEach(inner -> inner.to.hello(id, END, SEAM));
+        hasRoom.set(false);
+        assertFalse(inners.get(0).to.writable());
+        hasRoom.set(true);
+
+        first.close();
+
+        assertTrue(inners.get(1).to.writable());
     }
 }

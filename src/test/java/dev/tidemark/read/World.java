@@ -41,6 +41,7 @@ import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeSnapshot;
+import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.charset.StandardCharsets;
@@ -684,10 +685,10 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     // ---- readers
 
     public StreamReads.Ports ports() {
-        return ports(archive);
+        return ports(archive, null);
     }
 
-    private StreamReads.Ports ports(ArchiveReader folded) {
+    private StreamReads.Ports ports(ArchiveReader folded, StripeTails tails) {
         return new StreamReads.Ports(
                 this,
                 stream -> folded,
@@ -695,7 +696,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
                 this,
                 this,
                 this,
-                null,
+                tails,
                 1,
                 () -> this,
                 stream -> FoldStatus.NONE,
@@ -709,7 +710,11 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
     /** Reads with another archive in the place of this world's. */
     public StreamReads reads(ArchiveReader folded) {
-        return new StreamReads(ports(folded), ReadLimits.DEFAULT, ClientMemory.unlimited());
+        return new StreamReads(ports(folded, null), ReadLimits.DEFAULT, ClientMemory.unlimited());
+    }
+
+    StreamReads readsWith(StripeTails keepers) {
+        return new StreamReads(ports(archive, keepers), ReadLimits.DEFAULT, ClientMemory.unlimited());
     }
 
     public StreamSource source() {

@@ -187,6 +187,14 @@ class LossRulesTest {
                     f.isEndKnown = true;
                     f.suspected = at(800);
                 }),
+                new Row<>("the key has the newest event of the lost files", ZERO, f -> {
+                    f.provenOrdinal = 3;
+                    f.once = at(50);
+                }),
+                new Row<>(
+                        "the key has the free ordinal of the recorded loss",
+                        ZERO,
+                        f -> f.recorded = new StoredLoss(0, at(20), at(70), 3, true)),
                 new Row<>("a suspicion that an event follows is over", ZERO, f -> f.suspected = at(25)),
                 new Row<>("no id was given before the first one", ZERO, f -> {
                     f.watermark = ZERO;
@@ -250,6 +258,14 @@ class LossRulesTest {
         assertTrue(LossRules.needsNewestOrdinal(
                 facts(folded.andThen(f -> f.stripes = 2)).evidence()));
 
+        for (long throughMs : new long[] {20, 21}) {
+            StoredLoss recorded = new StoredLoss(0, at(10), at(throughMs), 2, true);
+            assertEquals(
+                    throughMs > 20,
+                    LossRules.needsNewestOrdinal(
+                            facts(folded.andThen(f -> f.recorded = recorded)).evidence()));
+        }
+
         Consumer<Facts> trimmed = f -> {
             f.isYoung = true;
             f.keyHas(fence(500));
@@ -312,6 +328,60 @@ class LossRulesTest {
                         "a recorded loss at the end keeps its ends",
                         loss(END, RECORDED, at(25), at(70), 4),
                         f -> f.recorded = new StoredLoss(0, at(25), at(70), 4, true)),
+                new Row<>(
+                        "a recorded loss keeps a start after the newest event",
+                        loss(END, RECORDED, at(35), at(70), 4),
+                        f -> f.recorded = new StoredLoss(0, at(35), at(70), 4, true)),
+                new Row<>(
+                        "a missing ordinal before the free one moves the start back",
+                        loss(END, FOUND, at(30), at(70), 4),
+                        f -> f.recorded = new StoredLoss(0, at(45), at(70), 5, true)),
+                new Row<>("a lost file moves the recorded start back", loss(END, FOUND, at(30), at(70), 4), f -> {
+                    f.provenOrdinal = 3;
+                    f.recorded = new StoredLoss(0, at(35), at(70), 4, true);
+                }),
+                new Row<>("an earlier hole moves the recorded start back", loss(END, FOUND, at(20), at(70), 5), f -> {
+                    f.keyHas(at(40), event(4, 40));
+                    f.recorded = new StoredLoss(0, at(45), at(70), 5, true);
+                }),
+                new Row<>(
+                        "a hole at the free ordinal keeps the recorded start",
+                        loss(HOLE, RECORDED, at(25), at(50).previous(), 4),
+                        f -> {
+                            f.keyHas(at(50), event(3, 30), event(5, 50));
+                            f.suspected = at(45);
+                            f.recorded = new StoredLoss(0, at(25), at(40), 4, true);
+                        }),
+                new Row<>(
+                        "a further loss after returned events has its own start",
+                        loss(END, FOUND, at(80), at(800), 5),
+                        f -> {
+                            f.keyHas(at(80), event(3, 30), event(4, 80));
+                            f.suspected = at(800);
+                            f.recorded = recorded;
+                        }),
+                new Row<>(
+                        "in a window, a later hole includes the recorded loss",
+                        loss(HOLE, FOUND, at(5), EventId.lastBelow(at(99)), 6),
+                        f -> {
+                            f.isWindowed = true;
+                            f.recorded = recorded;
+                            f.keyHas(at(99), event(3, 30), event(5, 90), event(7, 99));
+                        }),
+                new Row<>(
+                        "in a window, a recorded loss keeps its ends after the next event",
+                        loss(END, RECORDED, at(30), at(70), 4),
+                        f -> {
+                            f.isWindowed = true;
+                            f.recorded = recorded;
+                            f.keyHas(at(90), event(3, 30), event(5, 90));
+                        }),
+                new Row<>("a window without a hole has no loss", Losses.NONE, f -> f.isWindowed = true),
+                new Row<>(
+                        "in a window, an archived loss needs no record", loss(HOLE, ARCHIVED, at(5), at(25), 2), f -> {
+                            f.isWindowed = true;
+                            f.archivedLoss = new Gap(at(20), at(25), Gap.Reason.LOST);
+                        }),
                 new Row<>("a further loss widens the recorded one", loss(END, FOUND, at(30), at(800), 4), f -> {
                     f.recorded = recorded;
                     f.suspected = at(800);

@@ -130,4 +130,21 @@ class TierDeletionsTest {
         assertThrows(IOException.class, () -> deletions.now("foreign"));
         assertEquals(List.of("own"), deleted);
     }
+
+    @Test
+    void theWarningStaysUntilTheLastRefusedObjectIsGone() throws IOException {
+        refused.addAll(List.of("a", "b"));
+        List.of("a", "b").forEach(deletions::soon);
+        turnAfter(0);
+        turnAfter(0);
+
+        refused.remove("a");
+        deletions.soon("other");
+        turnAfter(0);
+        assertTrue(metrics.warning().contains("refused"), metrics::warning);
+
+        refused.clear();
+        turnAfter(30_000);
+        assertEquals("", metrics.warning());
+    }
 }
