@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.cli.FakeServer;
 import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.client.TidemarkException.Stored;
+import dev.tidemark.client.wire.Ids;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +22,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a producer makes of a server that refuses, is silent, or loses answers. The clock is the test's: nothing waits but connections. */
 @Tag("client")
@@ -390,5 +393,58 @@ class ProducerIT {
         TidemarkException late = assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a", "b")));
         assertEquals(
                 Map.of("a", TidemarkException.Stored.UNKNOWN, "b", TidemarkException.Stored.UNKNOWN), stored(late));
+    }
+
+    @Test
+    void anAppendWithAKeyUsesNoNumberAndLeavesNoDoubt() {
+        server.answer(request -> request.body().contains("1")
+                ? Answer.problem(500, "\"stored\":\"unknown\"")
+                : Answer.json(201, "{\"count\":1,\"first\":\"EVT1\",\"last\":\"EVT1\",\"cursor\":\"c\"}"));
+        Producer keyed = TidemarkClient.at(server.url()).producer("s");
+
+        assertEquals(
+                Stored.UNKNOWN,
+                assertThrows(TidemarkException.class, () -> keyed.appendWithKey("a", NewEvent.json("1")))
+                        .stored());
+        assertEquals("EVT1", keyed.appendWithKey("b", NewEvent.json("2")).last());
+
+        assertEquals(
+                List.of("", ""),
+                server.requests().stream().map(FakeServer.Request::producer).toList());
+        assertEquals(0, keyed.seq());
+    }
+
+    /** The server doesn't count a finish that an earlier request has made. */
+    @ParameterizedTest
+    @CsvSource({"true, true, 0", "true, false, 1", "false, true, 1"})
+    void onlyADuplicateFinishBeginsANewEpoch(boolean finishes, boolean isDuplicate, long nextSeq) {
+        server.answer(request -> Answer.json(
+                200,
+                "{\"count\":1,\"first\":\"EVT1\",\"last\":\"EVT1\",\"cursor\":\"c\",\"duplicate\":" + isDuplicate
+                        + "}"));
+        Producer named = TidemarkClient.at(server.url()).producer("s", "writer", 0);
+
+        var unused = finishes ? named.finish("done") : named.append(NewEvent.json("1"));
+        unused = named.append(NewEvent.json("2"));
+
+        assertEquals(
+                "writer " + (1 - nextSeq) + " " + nextSeq,
+                server.requests().get(1).producer());
+    }
+
+    @Test
+    void aStreamThatWasCreatedAgainIsReported() {
+        server.answer(request -> Answer.json(
+                201,
+                "{\"count\":1,\"first\":\"EVT1\",\"last\":\"EVT1\",\"cursor\":\""
+                        + Ids.cursor("0000000000" + server.requests().size(), 1) + "\"}"));
+        List<String> warnings = new ArrayList<>();
+        Producer watched = TidemarkClient.at(server.url()).producer("s").onWarning(warnings::add);
+
+        watched.append(NewEvent.json("1"));
+        assertEquals(List.of(), warnings);
+        watched.append(NewEvent.json("2"));
+
+        assertTrue(warnings.get(0).endsWith("lacks the earlier events"), warnings::toString);
     }
 }

@@ -263,4 +263,43 @@ class SharedRequestsTest {
         });
         return wants[0];
     }
+
+    /** The first size is 32 KiB, and the request has 20,002 bytes. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # status | Tidemark's own | seconds | the size of later requests
+            200 | true  |  0 | 160016
+            200 | true  | 10 |   8000
+            408 | false |  0 |  10001
+            413 | false |  0 |  10001
+            413 | true  |  0 |  32768
+            502 | false |  0 |  32768
+            """)
+    void theSizeOfRequestsFollowsTheLine(int status, boolean isOwn, int seconds, int bytesMax) {
+        nowNs.set(Duration.ofDays(1).toNanos());
+        server.answer(request -> {
+            nowNs.addAndGet(Duration.ofSeconds(seconds).toNanos());
+            return status == 200
+                    ? acknowledge(request)
+                    : Answer.problem(status, isOwn ? "\"type\":\"urn:tidemark:problem:any\"" : "\"of\":\"a proxy\"");
+        });
+
+        var unused = send(List.of(part("a", 1, 20_000, Map.of())));
+
+        assertEquals(bytesMax, shared.size.bytesMax());
+    }
+
+    @Test
+    void thePartsOwnRouteGetsTheRestOfTheTime() {
+        nowNs.set(Duration.ofDays(1).toNanos());
+        Part part = send(List.of(part("busy"))).get(0);
+        List<Duration> left = new ArrayList<>();
+
+        var unused = shared.await(part, Duration.ofSeconds(10), rest -> {
+            left.add(rest);
+            return null;
+        });
+
+        assertEquals(List.of(Duration.ofSeconds(10)), left);
+    }
 }

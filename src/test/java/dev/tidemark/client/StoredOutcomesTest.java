@@ -11,19 +11,27 @@ import dev.tidemark.client.wire.Ids;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonObject;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The outcome of each call is true, whatever a server and a proxy respond. Calls come in waves, and wait until the whole wave is queued, so
@@ -40,6 +48,8 @@ class StoredOutcomesTest {
 
     /** A response that replaces the server's, after the request was passed on or not. */
     private record Fault(boolean isPassedOn, Answer answer) {}
+
+    private static final Fault NO_FAULT = new Fault(true, null);
 
     private static final List<Fault> FAULTS = List.of(
             new Fault(false, problem(503, "unavailable", "no")),
@@ -72,11 +82,14 @@ class StoredOutcomesTest {
     private final List<Long> stored = new CopyOnWriteArrayList<>();
     private final Map<Long, CompletableFuture<Object>> outcomes = new TreeMap<>();
     private volatile CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
-    private volatile boolean hasFaults = true;
+    private volatile boolean hasFaults;
+
+    /** The faults of the next requests. */
+    private final Queue<Fault> script = new ConcurrentLinkedQueue<>();
 
     // The server's state of the producer.
-    private final Map<Long, List<Long>> bodies = new HashMap<>();
-    private long epoch;
+    private final Map<Long, List<Long>> bodies = new ConcurrentHashMap<>();
+    private volatile long epoch;
 
     @AfterEach
     void stop() {
@@ -96,14 +109,11 @@ class StoredOutcomesTest {
 
     private Answer respond(FakeServer.Request request) {
         var unused = queued.join();
-        if (!hasFaults || faults.nextInt(3) > 0) {
-            return store(request);
-        }
-        Fault fault = FAULTS.get(faults.nextInt(FAULTS.size()));
-        if (fault.isPassedOn) {
-            var lost = store(request);
-        }
-        return fault.answer;
+        Fault fault = hasFaults && faults.nextInt(3) == 0
+                ? FAULTS.get(faults.nextInt(FAULTS.size()))
+                : Objects.requireNonNullElse(script.poll(), NO_FAULT);
+        Answer own = fault.isPassedOn ? store(request) : null;
+        return fault.answer == null ? own : fault.answer;
     }
 
     /** Each event gets the id of its number. */
@@ -157,6 +167,25 @@ class StoredOutcomesTest {
         return numbers;
     }
 
+    private Producer producer(boolean isNamed, boolean keepsSending) {
+        server.answer(this::respond);
+        Producer producer = isNamed ? client.producer("s", "writer", 0) : client.producer("s");
+        return keepsSending ? producer.keepSending() : producer;
+    }
+
+    private String outcome(long number) {
+        return outcomes.get(number).join() instanceof TidemarkException e ? String.valueOf(e.stored()) : "stored";
+    }
+
+    private boolean hasMetAUsedNumber(long number) {
+        return outcomes.get(number).join() instanceof TidemarkException e
+                && e.type().endsWith("body_changed");
+    }
+
+    private String outcomes(Producer producer, int calls) {
+        return wave(producer, calls).stream().map(this::outcome).collect(Collectors.joining(" "));
+    }
+
     private static void settle(Producer producer, boolean resends) {
         try {
             if (resends && producer.inDoubt()) {
@@ -173,21 +202,24 @@ class StoredOutcomesTest {
     @ParameterizedTest
     @CsvSource({"false,false", "false,true", "true,false", "true,true"})
     void anAcknowledgedEventIsStoredOnceAndARefusedOneNever(boolean isNamed, boolean keepsSending) {
-        Producer producer = isNamed ? client.producer("s", "writer", 0) : client.producer("s");
-        if (keepsSending) {
-            var unused = producer.keepSending();
-        }
-        server.answer(this::respond);
+        Producer producer = producer(isNamed, keepsSending);
         Random program = new Random(Seed.value() + 1);
 
         for (int wave = 0; wave < WAVES; wave++) {
-            var unused = wave(producer, 1 + program.nextInt(7));
+            hasFaults = program.nextInt(4) > 0;
+            List<Long> numbers = wave(producer, 1 + program.nextInt(7));
+            if (isNamed && !keepsSending && numbers.stream().anyMatch(this::hasMetAUsedNumber)) {
+                // Such a producer skips no number, so its user must begin the next epoch.
+                producer = client.producer("s", "writer", epoch + 1);
+                continue;
+            }
+            for (long number : numbers) {
+                assertTrue(hasFaults || outcome(number).equals(number % BAD == 0 ? "NO" : "stored"), "event " + number);
+            }
             if (!keepsSending) {
                 settle(producer, program.nextBoolean());
             }
         }
-        hasFaults = false;
-        List<Long> last = wave(producer, 5);
 
         assertEquals(stored.stream().sorted().distinct().toList(), stored);
         Map<String, Integer> kinds = new TreeMap<>();
@@ -203,6 +235,85 @@ class StoredOutcomesTest {
             }
         });
         assertEquals(List.of("NO", "UNKNOWN", "stored"), List.copyOf(kinds.keySet()));
-        last.forEach(number -> assertEquals(number % BAD != 0, stored.contains(number), "event " + number));
+    }
+
+    /** The first call goes alone, and the proxy refuses the other four. A half may then meet the number of the whole. */
+    @ParameterizedTest
+    @CsvSource({"true, 0", "false, 0", "true, 1", "false, 1"})
+    void aRefusedBatchIsSplitUnlessItWasStored(boolean isPassedOn, int laterRefusals) {
+        Producer producer = producer(true, false);
+        script.addAll(List.of(NO_FAULT, new Fault(isPassedOn, ofProxy(400))));
+        script.addAll(Collections.nCopies(laterRefusals, new Fault(true, ofProxy(400))));
+
+        assertEquals("stored stored stored stored stored", outcomes(producer, 5));
+
+        assertEquals(List.of(1L, 2L, 3L, 4L, 5L), stored);
+        assertEquals(isPassedOn ? 2 : 3, producer.seq());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false, stored", "false, true, stored", "true, true, stored", "true, false, NO"})
+    void theNumberOfARefusedAppendIsSkippedUnlessItsUserCountsOnIt(boolean isNamed, boolean keepsSending, String next) {
+        Producer producer = producer(isNamed, keepsSending);
+        script.add(new Fault(true, ofProxy(400)));
+
+        assertEquals("UNKNOWN", outcomes(producer, 1));
+        assertEquals(next, outcomes(producer, 1));
+
+        assertEquals(next.equals("stored") ? 2 : 0, producer.seq());
+        assertEquals(0, epoch);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNumberThatAnotherWriterHasUsedIsNotSkipped(boolean hadDoubt) {
+        Producer producer = producer(false, true);
+        if (hadDoubt) {
+            script.add(new Fault(false, ofProxy(400)));
+            assertEquals("UNKNOWN", outcomes(producer, 1));
+        }
+        assertEquals("stored", outcomes(producer, 1));
+        bodies.put(1L, List.of(-1L));
+
+        assertEquals("NO", outcomes(producer, 1));
+    }
+
+    @Test
+    void aHalfThatFailsKeepsTheDoubtOfTheWhole() {
+        Producer producer = producer(false, false);
+        Fault refused = new Fault(false, problem(403, "forbidden", "no"));
+        script.addAll(List.of(NO_FAULT, new Fault(true, ofProxy(400)), refused, refused));
+
+        assertEquals("stored UNKNOWN UNKNOWN", outcomes(producer, 3));
+    }
+
+    @Test
+    void aHalfIsWithoutDoubtOnceTheOtherIsStored() {
+        Producer producer = producer(false, false);
+        script.addAll(List.of(
+                NO_FAULT, new Fault(false, ofProxy(400)), NO_FAULT, new Fault(false, problem(403, "forbidden", "no"))));
+
+        assertEquals("stored stored NO", outcomes(producer, 3));
+    }
+
+    @Test
+    void callsThatHaveOutlastedTheirDeadlineInAnOutageSendNothing() {
+        Producer producer = producer(false, false);
+        server.answer(request -> {
+            var unused = queued.join();
+            nowNs.addAndGet(Duration.ofMinutes(1).toNanos());
+            return problem(503, "unavailable", "no");
+        });
+
+        assertEquals("NO NO NO", outcomes(producer, 3));
+
+        assertEquals(
+                List.of(List.of("{\"data\":1}")),
+                server.requests().stream()
+                        .map(FakeServer.Request::lines)
+                        .distinct()
+                        .toList());
+        server.answer(this::respond);
+        assertEquals("stored stored", outcomes(producer, 2));
     }
 }
