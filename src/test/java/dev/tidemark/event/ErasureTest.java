@@ -1,11 +1,23 @@
 package dev.tidemark.event;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Sample;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ErasureTest {
@@ -48,5 +60,91 @@ class ErasureTest {
         assertEquals(Position.ZERO, both.through());
         assertEquals(Map.of(at(3), 201L), both.singles());
         assertFalse(aged.lowered(Position.ZERO, 0, Position.ZERO).lacksRequestsOf(aged));
+    }
+
+    private static String covered(Erasure erasure) {
+        return LongStream.rangeClosed(1, 9)
+                .mapToObj(ms -> erasure.covers(at(ms)) ? "x" : ".")
+                .collect(Collectors.joining());
+    }
+
+    /** The clock stands still, or has gone back. */
+    @Test
+    void eachNewErasureHasAStampThatNoSweepHasReached() {
+        Erasure other = Erasure.NONE.with(at(8), 1).withProof(at(8), "cursor");
+        Erasure erasure = Erasure.NONE.with(at(5), 100);
+        List<UnaryOperator<Erasure>> changes = List.of(
+                before -> before.with(at(7), 100),
+                before -> before.raised(at(2), 2, at(3), 1),
+                before -> before.withRequestsOf(other, 1));
+        for (UnaryOperator<Erasure> change : changes) {
+            Erasure swept = erasure.sweptThrough(erasure.stamp(), 50);
+            assertTrue(swept.isSwept());
+
+            erasure = change.apply(swept);
+
+            assertEquals(swept.stamp() + 1, erasure.stamp());
+            assertFalse(erasure.isSwept());
+            assertFalse(erasure.sweptThrough(swept.stamp(), 50).isSwept());
+        }
+        assertEquals("xx..x.xx.", covered(erasure));
+        assertEquals(Map.of(at(8), "cursor"), erasure.proofs());
+        assertEquals(List.of(4, at(8)), List.of(erasure.entries(), erasure.highest()));
+    }
+
+    @Test
+    void theEventAfterAHorizonIsRecordedOnlyForThatHorizon() {
+        Erasure erasure = Erasure.NONE.raised(at(2), 2, Position.ZERO, 1);
+
+        assertEquals(at(2), erasure.highest());
+        assertEquals(at(3), erasure.followedBy(at(2), at(3)).horizon().next());
+        assertEquals(erasure, erasure.followedBy(at(1), at(2)));
+    }
+
+    @Test
+    void theMembersOfASpreadStreamKeepAllTheirErasures() {
+        Erasure one = Erasure.NONE.raised(at(1), 1, at(3), 1).with(at(5), 2);
+        Erasure other = Erasure.NONE.raised(at(2), 2, at(4), 1).with(at(8), 3);
+
+        assertEquals("xx..x..x.", covered(one.and(other)));
+        assertEquals(3, one.and(other).horizon().events());
+        assertFalse(one.and(other).isSwept());
+        assertEquals("x...x....", covered(one.and(Erasure.NONE)));
+        assertEquals("x...x....", covered(Erasure.NONE.and(one)));
+        assertSame(Erasure.NONE, Erasure.NONE.and(Erasure.NONE));
+    }
+
+    /** Two slices have three events each, and each pattern of erased events is tried. */
+    @Test
+    void exactlyTheErasedEventsBecomeBlanks() {
+        List<Event> events = Sample.run(0, 1, 6);
+        List<Slice> slices = List.of(
+                Sample.chunk(events.subList(0, 3)).slice(),
+                Sample.chunk(events.subList(3, 6)).slice());
+        for (int pattern = 0; pattern < 64; pattern++) {
+            Erasure erasure = Erasure.NONE.with(events.get(5).id().next(), 1);
+            List<String> expected = new ArrayList<>();
+            for (int i = 0; i < 6; i++) {
+                boolean isErased = (pattern >> i & 1) == 1;
+                erasure = isErased ? erasure.with(events.get(i).id(), 1) : erasure;
+                expected.add(events.get(i).id() + " "
+                        + (isErased
+                                ? "{\"erased\":true}"
+                                : new String(events.get(i).payload(), UTF_8)));
+            }
+            for (List<Slice> shown : List.of(erasure.forReader(slices), erasure.forArchive(slices))) {
+                assertEquals(
+                        expected, shown.stream().flatMap(ErasureTest::texts).toList());
+                assertEquals(pattern == 0, shown.equals(slices));
+                assertTrue(shown.stream().noneMatch(Slice::isEmpty));
+            }
+        }
+        assertSame(slices, Erasure.NONE.forReader(slices));
+    }
+
+    private static Stream<String> texts(Slice slice) {
+        return IntStream.range(slice.from(), slice.to())
+                .mapToObj(slice.chunk()::event)
+                .map(event -> event.id() + " " + new String(event.payload(), UTF_8));
     }
 }
