@@ -1,7 +1,6 @@
 package dev.tidemark.access;
 
 import dev.tidemark.support.ServerProcess;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,7 +11,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The same on two nodes, where appends are forwarded and parts travel as calls. */
-@Nightly
 class AppendOnlyClusterIT extends AppendOnlyIT {
     private LocalCluster cluster;
 

@@ -10,7 +10,6 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
@@ -21,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams that other programs write to a Redis of their own, taken in by a whole server. */
-@Nightly
 class AdoptedStreamsIT {
     @TempDir
     Path dir;
@@ -394,5 +393,81 @@ class AdoptedStreamsIT {
 
     private static void until(Api api, Object expected, Function<JsonObject, Object> figure) {
         Waiting.await().untilAsserted(() -> assertEquals(expected, figure.apply(adopted(api, "orders"))));
+    }
+
+    private ServerProcess server(String rules, String... sources) {
+        Map<String, String> settings = new HashMap<>(Map.of("TIDEMARK_FOLD_MAX_LAG", "200ms"));
+        if (!rules.isEmpty()) {
+            settings.put("TIDEMARK_ADOPT_RULES", rules);
+        }
+        for (int database = 0; database < sources.length; database++) {
+            settings.put(
+                    "TIDEMARK_ADOPT_SOURCES_" + sources[database],
+                    "redis://127.0.0.1:" + redis.port() + "/" + database);
+        }
+        return ServerProcess.start(dir, settings);
+    }
+
+    @Test
+    void aRuleAdoptsOnlyFromItsSourceAndNamesTheKeysThatItSkips() {
+        try (ServerProcess server =
+                server("source=a;match=run-x*;expire_after=1h,source=a;match=run*,source=b;match=job*", "A", "B")) {
+            Api api = server.api();
+            assertEquals(201, api.append("run-taken", List.of("1")).status());
+            for (String key : List.of("job-of-a", "run-taken", "run-" + "x".repeat(2_000), "run-x", "run-y")) {
+                add(key, 1, 1, 10);
+            }
+            producer.text("SELECT", "1");
+            add("job-of-b", 1, 1, 10);
+
+            List.of("run-x", "run-y", "job-of-b").forEach(name -> awaitStream(server, name));
+            Waiting.await().until(() -> adoptedHealth(api).contains("match a rule but aren't adopted: 2"));
+            assertEquals(404, api.get("/v1/streams/job-of-a").status());
+            assertEquals(List.of("1"), api.payloads("/v1/streams/run-taken/events"));
+            assertTrue(api.get("/v1/streams/run-x").text().contains("\"expire_after\":\"1h\""));
+            assertFalse(api.get("/v1/streams/run-y").text().contains("\"expire_after\":\"1h\""));
+            awaitCount(api, "job-of-b", 1);
+            assertEquals(ServerProcess.TERMINATED, server.terminate());
+        }
+        try (ServerProcess withoutB = server("", "A")) {
+            Api api = withoutB.api();
+            assertEquals("away", adopted(api, "job-of-b").getString("state"));
+            assertTrue(api.get("/v1/streams/job-of-b/events").text().contains("\"order\":\"1\""));
+            assertEquals(503, post(api, "/v1/streams/job-of-b/release?id=5-1").status());
+            assertEquals(2, api.delete("job-of-b").status() / 100);
+            assertEquals(ServerProcess.TERMINATED, withoutB.terminate());
+        }
+    }
+
+    @Test
+    void aTrimPassesOnlyTheGroupsThatItMayIgnore() {
+        add("orders", 1, 10, 100);
+        producer.text("XGROUP", "CREATE", "orders", "busy", "0");
+        producer.text("XGROUP", "CREATE", "orders", "done", "$");
+        var unused = producer.call("XREADGROUP", "GROUP", "busy", "worker", "COUNT", "2", "STREAMS", "orders", ">");
+        try (ServerProcess server = server()) {
+            Api api = server.api();
+            String patient = "{\"adopt\":{},\"ignore_idle\":\"7d\",\"live_max_events\":1}";
+            assertEquals(201, api.put("orders", patient).status());
+            until(api, "busy", adopted -> adopted.getString("blocking_group"));
+            JsonObject adopted = adopted(api, "orders");
+            JsonObject busy = adopted.getJsonArray("groups").getJsonObject(0);
+            assertEquals(List.of(10, "7d"), List.of(adopted.getInteger("in_redis"), adopted.getString("ignore_idle")));
+            assertEquals(
+                    List.of(1, 2, 8),
+                    Stream.of("consumers", "pending", "behind")
+                            .map(busy::getInteger)
+                            .toList());
+            assertTrue(busy.containsKey("idle_ms") && busy.containsKey("pending_ms"), busy::encode);
+            assertEquals(0, adopted.getJsonArray("groups").getJsonObject(1).getInteger("behind"));
+
+            assertEquals(200, api.put("orders", "{\"respect_groups\":\"none\"}").status());
+            add("orders", 11, 11, 100);
+
+            until(api, 1, all -> all.getInteger("in_redis"));
+            awaitCount(api, "orders", 11);
+            Waiting.await().until(() -> server.log().stream().anyMatch(line -> line.contains("has entries to read")));
+            assertEquals(ServerProcess.TERMINATED, server.terminate());
+        }
     }
 }

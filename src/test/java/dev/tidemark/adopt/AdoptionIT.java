@@ -34,8 +34,10 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Adoption from a real Redis: the one that is installed or shipped, which counts entries, and Redis 6.2, which doesn't. */
 class AdoptionIT {
@@ -267,5 +269,44 @@ class AdoptionIT {
             String number = stream.name().value().split(":", -1)[1];
             assertEquals(Collections.nCopies(21, "{\"n\":\"" + number + "\"}"), takeIn.texts(stream));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-client", "-info -config"})
+    void aUserWithFewRightsStillGetsEachEntry(String denied) throws IOException {
+        start(Version.INSTALLED);
+        add("orders", 0, 3, 10);
+        assertEquals(List.of("OK"), redis.ask(("ACL SETUSER few on >secret ~* +@all " + denied).split(" ")));
+        adoptFrom(RedisAddress.parse("redis://few:secret@127.0.0.1:" + redis.port()));
+        LiveStream orders = adopt("orders", Map.of());
+        until("the history is taken in", () -> takeIn.events(orders).size() == 3);
+
+        add("orders", 3, 2, 10);
+
+        until("later entries are taken in", () -> takeIn.texts(orders).equals(numbers(0, 5)));
+        assertEquals(
+                denied.equals("-client"),
+                verticle.adopter().warnings().stream()
+                        .anyMatch(warning -> warning.contains("refuses CLIENT TRACKING")));
+    }
+
+    @Test
+    void aFlushIsNoticedAndLeavesNoGroupToRemove() throws Exception {
+        start(Version.INSTALLED);
+        add("orders", 0, 3, 10);
+        adoptFrom(redis.address(), "run:*");
+        LiveStream orders = adopt("orders", Map.of(Setting.LIVE_MAX_AGE, 3_600_000L));
+        until("the history is taken in", () -> takeIn.events(orders).size() == 3);
+        takeIn.fold(orders, verticle.adopter());
+        until(
+                "the key has our group",
+                () -> !redis.ask("XINFO", "GROUPS", "orders").isEmpty());
+        assertEquals(List.of("3"), redis.ask("XLEN", "orders"));
+
+        redis.ask("FLUSHALL");
+
+        until("the key is away", () -> status(orders).isKeyGone());
+        await(verticle.adopter().leave(orders));
+        assertEquals(List.of("0"), redis.ask("DBSIZE"));
     }
 }

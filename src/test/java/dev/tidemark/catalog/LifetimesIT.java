@@ -10,7 +10,6 @@ import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Streams that finish and expire, through the API of a real server. */
-@Nightly
 class LifetimesIT {
 
     private static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";

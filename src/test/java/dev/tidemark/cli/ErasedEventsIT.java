@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PastDays;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Blanks and notices keep their meaning through an export and an import, and a deletion names the copies that stay. */
-@Nightly
 class ErasedEventsIT {
     private static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
     private static final String BLANK_TYPE = "application/vnd.tidemark.erased+json";

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.Numbers;
@@ -35,7 +34,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The Java client against the real server. */
 @Tag("client")
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class ClientIT {
     private static final long SEED = Seed.value();
 

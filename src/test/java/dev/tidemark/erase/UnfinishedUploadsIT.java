@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.tidemark.support.PayloadSearch;
 import dev.tidemark.support.ServerProcess;
-import dev.tidemark.support.build.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +15,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A kill during an upload leaves a file in a folder tier, which no listing shows. Erasures and deletions reach that file too. */
-@Nightly
 class UnfinishedUploadsIT {
     private static final String SECRET = "the-secret";
 

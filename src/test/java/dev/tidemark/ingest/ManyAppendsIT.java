@@ -9,7 +9,6 @@ import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Sample;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.FlightGateway;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code POST /v1/events} on one server. More kills: {@code -Dtidemark.rounds=20}. */
-@Nightly
 class ManyAppendsIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
 

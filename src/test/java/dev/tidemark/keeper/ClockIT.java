@@ -17,10 +17,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The built server with a wall clock that is set by hours, in both directions, while it works, and over a kill. */
 @Tag("failure-11")
@@ -201,5 +204,32 @@ class ClockIT {
         }
         set("0s");
         assertEquals(200, server.api().get("/health/ready").status());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 7})
+    void healthNamesFiveOfTheStreamsWhoseIdsAreAhead(int streams) throws IOException {
+        clock = Files.writeString(dir.resolve("clock"), "1h");
+        start();
+        IntStream.range(0, streams).forEach(n -> append("ahead-" + n, 1));
+        assertEquals(201, server.api().put("empty", "{}").status());
+        set("0s");
+        assertEquals(streams > 5, keepers().contains(" and 2 more streams"), this::keepers);
+        assertEquals(5, keepers().split("'ahead-", -1).length - 1, this::keepers);
+
+        IntStream.range(0, streams)
+                .forEach(
+                        n -> assertEquals(204, server.api().delete("ahead-" + n).status()));
+        assertTrue(keepers().contains("ahead of the clock") && !keepers().contains("miss"), this::keepers);
+        assertEquals(ServerProcess.TERMINATED, server.terminate());
+    }
+
+    private String keepers() {
+        return server.api()
+                .get("/health/ready")
+                .json()
+                .getJsonObject("checks")
+                .getJsonObject("keepers")
+                .encode();
     }
 }

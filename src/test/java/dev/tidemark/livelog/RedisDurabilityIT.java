@@ -17,7 +17,6 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.support.Seed;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a Redis that syncs always still has after it was killed. */
-@Nightly
 final class RedisDurabilityIT {
     private static final int BATCH = 50;
 

@@ -8,7 +8,6 @@ import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Redis clients read a stream that other programs write, also the part that Redis no longer has. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class AdoptedRespIT {
     private static final int PORT = TestJvms.freePort();
 

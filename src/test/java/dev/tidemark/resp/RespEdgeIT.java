@@ -25,6 +25,7 @@ import dev.tidemark.resp.command.PortWarnings;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.support.Waiting;
@@ -42,6 +43,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The port over a stream of 10 entries that lacks the fourth to the sixth. */
 class RespEdgeIT {
@@ -52,6 +55,8 @@ class RespEdgeIT {
     private final FakeStream events = new FakeStream("orders", 1).withNumbers(10, 10);
     private final FixedStream stream = new FixedStream(events.id, Map.of());
 
+    private final int port = TestJvms.freePort();
+    private ClientMemory clientMemory = ClientMemory.unlimited();
     private volatile boolean hasOtherMembers;
 
     /** Number of the next reads that meet a passing fault. */
@@ -102,7 +107,7 @@ class RespEdgeIT {
 
     private Object answer(String method, Object[] arguments) {
         return switch (method) {
-            case "find" -> stream;
+            case "find" -> arguments[0].equals(stream.name()) ? stream : null;
             case "list" -> List.of(stream);
             case "scan" -> {
                 if (faults.getAndDecrement() > 0) {
@@ -126,8 +131,7 @@ class RespEdgeIT {
 
     private RespSocket connect(int entriesMax, CommandOptions.OnGap onGap) throws Exception {
         Clock clock = Clock.system();
-        ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, ClientMemory.unlimited(), clock);
-        int port = TestJvms.freePort();
+        ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, clientMemory, clock);
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
                         fake(Reads.class),
@@ -136,7 +140,7 @@ class RespEdgeIT {
                         new BodyMemory(0, clock),
                         new AccessControl(null, null, vertx, clock),
                         new Connections(10, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
-                        new ClientLimits(10, ClientLimits.NONE, new FilterLimit(FilterLimit.DEFAULT), clock),
+                        new ClientLimits(100, ClientLimits.NONE, new FilterLimit(FilterLimit.DEFAULT), clock),
                         new ScanCursors(0),
                         new AtomicInteger(),
                         new PortWarnings(clock),
@@ -228,5 +232,45 @@ class RespEdgeIT {
             faults.set(2);
             assertEquals(List.of(1, 2, 3), numbers(client.line("XREAD BLOCK 0 STREAMS orders 0")));
         }
+    }
+
+    /** The port takes ten connections. */
+    @Test
+    void aNewClientReplacesTheOneThatWasSilentLongestRatherThanOneThatWaits() throws Exception {
+        List<RespSocket> clients = new ArrayList<>(List.of(connect(100, CommandOptions.OnGap.ERROR)));
+        clients.get(0).sendLines("XREAD BLOCK 0 STREAMS absent 0");
+        try {
+            while (clients.size() <= 10) {
+                clients.add(new RespSocket(port));
+                assertEquals("+PONG\r\n", clients.get(clients.size() - 1).line("PING"));
+                if (clients.size() == 2) {
+                    clients.get(1).awaitBlocked(1);
+                }
+            }
+
+            assertTrue(clients.get(1).isClosedByServer());
+            assertEquals("+PONG\r\n", clients.get(2).line("PING"));
+        } finally {
+            for (RespSocket client : clients) {
+                client.close();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRequestOrATransactionBeyondTheMemoryIsRefused(boolean isTransaction) throws Exception {
+        clientMemory = new ClientMemory(1 << 20, 1 << 10, new VertxLoops(vertx), Clock.system());
+        int bytes = (int) clientMemory.quota(MemoryUse.COMMANDS);
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
+            String reply = isTransaction ? client.line("MULTI") : client.ask("ECHO", "x".repeat(bytes + 1));
+            for (int queued = 0; reply.startsWith("+"); queued += 10_000) {
+                assertTrue(queued <= bytes);
+                reply = client.ask("ECHO", "x".repeat(10_000));
+            }
+
+            assertTrue(reply.startsWith("-TRYAGAIN"), reply);
+        }
+        Waiting.await().until(() -> clientMemory.bytes(MemoryUse.COMMANDS) == 0);
     }
 }

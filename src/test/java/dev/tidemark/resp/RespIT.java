@@ -10,7 +10,6 @@ import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.TestJvms;
@@ -33,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Redis clients read archive and live log of a stream as one Redis stream, and get what a Redis would answer. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class RespIT {
     private static final int PORT = TestJvms.freePort();
 

@@ -16,7 +16,6 @@ import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
@@ -48,7 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Redis clients append to streams and consume them, and get what a Redis would answer. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class RespWriteIT {
     private static final int PORT = TestJvms.freePort();
     private static final String OK = "+OK\r\n";

@@ -9,7 +9,6 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What stays in the live log, what goes, and what others can see of it. */
-@Nightly
 class RetentionIT {
     private static final long HOUR_MS = 3_600_000;
 

@@ -59,7 +59,10 @@ class FaultPairsTest {
             s.run(15_000);
             // A loss is a mismatch in the audit until an event of the same stripe follows it.
             for (int i = 0; i < 6; i++) {
-                streams.forEach(s::append);
+                // A client may have finished a stream.
+                streams.stream()
+                        .filter(stream -> s.kept(stream).finish() == null)
+                        .forEach(s::append);
             }
             s.run(12_000);
             streams.forEach(s::checkWhole);

@@ -14,7 +14,6 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import java.io.IOException;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Both options of a restore, for an adopted stream, which the simulation lacks, and for a real subscriber. */
-@Nightly
 class DeletedInBackupsIT {
     @TempDir
     Path dir;

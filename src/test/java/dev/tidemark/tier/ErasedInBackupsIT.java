@@ -12,7 +12,6 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
@@ -30,7 +29,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Erased events are no loss in a backup. A restored collection copies each later event and no erased one, whatever ids its sources have. */
-@Nightly
 class ErasedInBackupsIT {
     private static final String COPIES = Api.stream("all") + "/events?on_gap=continue";
 

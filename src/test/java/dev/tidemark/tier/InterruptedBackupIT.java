@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.proxy.TcpProxy;
 import java.io.IOException;
@@ -19,7 +18,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Nightly
 class InterruptedBackupIT {
     @TempDir
     Path dir;

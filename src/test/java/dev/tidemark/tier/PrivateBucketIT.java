@@ -9,7 +9,6 @@ import com.sun.net.httpserver.HttpsServer;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Buckets as companies run them: with an authority of their own, or with versions. */
-@Nightly
 class PrivateBucketIT {
     @TempDir
     Path dir;

@@ -171,7 +171,8 @@ final class RedisSource implements SourceLink {
         return link(key)
                 .send(Request.cmd(Command.XGROUP).arg("DESTROY").arg(key).arg(group))
                 .<Void>mapEmpty()
-                .recover(error -> is(error, Kind.KEY_MISSING) || is(error, Kind.WRONG_KEY)
+                .recover(error -> String.valueOf(error.getMessage()).contains("requires the key to exist")
+                                || is(error, Kind.WRONG_KEY)
                         ? Future.succeededFuture()
                         : explained(error, key, Use.TRIM));
     }

@@ -13,7 +13,6 @@ import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
@@ -36,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code tidemark verify} of the built jar: good archives are good, and each kind of damage is named. The number of events can be
  * chosen with {@code -Dtidemark.verify.events=N}.
  */
-@Nightly
 class VerifyIT {
     private static final int EVENTS = Integer.getInteger("tidemark.verify.events", 20_000);
     private static final int HOURS = 4;

@@ -2,7 +2,6 @@ package dev.tidemark.client.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.tidemark.support.build.Nightly;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +10,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A worker that appends with an idempotency key leaves one event, also if it is killed before its acknowledgement. */
-@Nightly
 class IdempotentAppendIT {
     @Test
     void aKillBetweenTheAppendAndTheAcknowledgementLeavesOneEvent(@TempDir Path folder) throws Exception {

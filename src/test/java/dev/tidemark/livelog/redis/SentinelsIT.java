@@ -10,7 +10,6 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real Sentinels, of which the URL lists only some. */
-@Nightly
 class SentinelsIT {
     private static final String ONLY_THE_ADDRESS = "+hello +ping +auth +client +sentinel|get-master-addr-by-name";
 

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.tier.backup.CopyScene.Read;
@@ -22,7 +21,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A restore undoes a wrong age limit, and no erasure that somebody has requested. */
-@Nightly
 class AgedEventsIT {
     private final PastDays days = new PastDays(10);
     private CopyScene scene;

@@ -11,7 +11,6 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.tier.backup.CopyScene.Read;
 import java.io.IOException;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stream's oldest events count as expired only if a record of their removal says so, in every copy. */
-@Nightly
 class LostBeginningIT {
     private final PastDays days = new PastDays(10);
     private CopyScene scene;

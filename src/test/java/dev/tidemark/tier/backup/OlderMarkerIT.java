@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.tidemark.support.OlderMarker;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.tier.backup.CopyScene.Read;
 import java.io.IOException;
@@ -21,7 +20,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Releases before 0.6.0 didn't record whether pruned files had expired, or had moved to the tier. */
-@Nightly
 class OlderMarkerIT {
     private CopyScene scene;
     private String[] settings;

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A request to erase events holds in a restore, also if retention had pruned them before. */
-@Nightly
 class PrunedErasuresIT {
     private static final String BLANK = "{\"erased\":true}";
 

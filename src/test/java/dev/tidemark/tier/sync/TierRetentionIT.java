@@ -11,7 +11,6 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.Json;
 import java.io.IOException;
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Retention and backups of a server with a tier, and of its successor on an empty disk. */
 @Timeout(Waiting.TEST_DEADLINE_S)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Nightly
 class TierRetentionIT {
     private static final List<String> PRUNED = List.of("a", "b", "c");
     private static final List<String> BRANCHED = List.of("longer", "shorter");
