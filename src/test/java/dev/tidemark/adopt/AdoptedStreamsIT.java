@@ -470,4 +470,29 @@ class AdoptedStreamsIT {
             assertEquals(ServerProcess.TERMINATED, server.terminate());
         }
     }
+
+    @Test
+    void healthNamesThreeStreamsWhoseGroupsHoldTenTimesTheWindow() {
+        try (ServerProcess server = server()) {
+            Api api = server.api();
+            for (String key : List.of("a", "b", "c", "d", "e", "short")) {
+                add(key, 1, key.equals("short") ? 19 : 20, 100);
+                producer.text("XGROUP", "CREATE", key, "audit", "0");
+                assertEquals(
+                        201,
+                        api.put(key, "{\"adopt\":{},\"live_max_events\":1,\"live_max_age\":\"1h\"}")
+                                .status());
+            }
+            Waiting.await().until(() -> "audit".equals(adopted(api, "short").getString("blocking_group")));
+
+            Waiting.await().until(() -> adoptedHealth(api).contains("2 more adopted streams have warnings"));
+            assertEquals(3, adoptedHealth(api).split("and holds 19 entries", -1).length - 1);
+
+            Api.Answer nothingHeld = post(api, "/v1/streams/a/release?id=5-1");
+            assertEquals(404, nothingHeld.status());
+            assertTrue(nothingHeld.text().contains("none is"), nothingHeld::text);
+            assertEquals(409, api.put("twice", "{\"adopt\":{\"key\":\"a\"}}").status());
+            assertEquals(ServerProcess.TERMINATED, server.terminate());
+        }
+    }
 }

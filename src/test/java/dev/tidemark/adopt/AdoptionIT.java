@@ -309,4 +309,19 @@ class AdoptionIT {
         await(verticle.adopter().leave(orders));
         assertEquals(List.of("0"), redis.ask("DBSIZE"));
     }
+
+    /** One call removes at most 10,000 entries. */
+    @Test
+    void aLongKeyIsTrimmedInSeveralCalls() throws IOException {
+        start(Version.INSTALLED);
+        add("orders", 0, 25_000, 1_000_000);
+        adoptFrom(redis.address());
+        LiveStream orders = adopt("orders", Map.of(Setting.LIVE_MAX_EVENTS, 10L));
+        until("all is taken in", () -> takeIn.events(orders).size() == 25_000);
+
+        takeIn.fold(orders, verticle.adopter());
+
+        until("it is trimmed to its window", () -> redis.ask("XLEN", "orders").equals(List.of("10")));
+        assertEquals(List.of(), takeIn.losses);
+    }
 }
