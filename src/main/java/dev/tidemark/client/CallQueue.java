@@ -75,7 +75,10 @@ final class CallQueue {
         add(call);
         if (awaitTurn(call)) {
             AppendBatch batch = new AppendBatch(call);
-            var unused = inTurn(() -> state.store(batch, state.offer(batch)));
+            var unused = inTurn(() -> {
+                state.store(batch, state.offer(batch));
+                return batch;
+            });
         } else if (call.failure instanceof TidemarkException failure) {
             throw state.reportedToCaller(call, failure.with(failure.stored(), ""));
         }
@@ -158,20 +161,19 @@ final class CallQueue {
 
     private void store(AppendBatch batch, SharedRequests.@Nullable Part part) {
         var unused = inTurn(() -> {
-            boolean ended = true;
             try {
-                ended = state.store(batch, part);
+                state.store(batch, part);
             } catch (RuntimeException e) {
                 batch.failed(e);
             } catch (Error e) {
                 batch.failed(new IllegalStateException("the client's thread failed", e));
             }
-            if (ended) {
+            if (batch.last().hasOutcome()) {
                 batch.calls.forEach(AppendCall::end);
             } else {
                 putBack(batch.calls);
             }
-            return ended;
+            return batch;
         });
     }
 

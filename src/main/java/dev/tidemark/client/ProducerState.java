@@ -109,12 +109,11 @@ final class ProducerState {
     }
 
     /**
-     * Sends a new batch, and sets the outcomes of its calls.
+     * Sends a new batch, and sets the outcomes of its calls. Calls that get none must be sent again, in other batches.
      *
      * @param shared the result of {@link #offer}
-     * @return false if some calls must be sent again, in other batches
      */
-    boolean store(AppendBatch batch, SharedRequests.@Nullable Part shared) {
+    void store(AppendBatch batch, SharedRequests.@Nullable Part shared) {
         failed.keepFor(batch);
         if (isOpenRefused) {
             open = null;
@@ -125,7 +124,7 @@ final class ProducerState {
                     .with(Stored.NO, ", or use keepSending()");
             batch.calls.forEach(call ->
                     call.fail(call.sent == null && !call.mayBeStored ? new IllegalStateException(IN_DOUBT) : unsent));
-            return true;
+            return;
         }
         long beganNs = resources.nodes.time.nowNs();
         Acknowledgement acknowledgement;
@@ -134,29 +133,28 @@ final class ProducerState {
             if (doubted != null) {
                 settle(doubted);
                 if (batch.first.hasOutcome()) {
-                    return batch.last().hasOutcome();
+                    return;
                 }
             }
             if (batch.first.key != null) {
                 storeWithKey(batch.first, batch.first.key);
-                return true;
+                return;
             }
             acknowledgement = sendPastALoss(batch, shared);
         } catch (TidemarkException e) {
             // The user of a named producer may count on its numbers.
             boolean maySkip = failed.mayHaveUsedNumber() && (keepsSending || !isNamed);
             if (e.type().equals(BODY_CHANGED) && (maySkip || !failed.isEmpty())) {
-                return storeAfterEarlier(batch, e);
+                storeAfterEarlier(batch, e);
+                return;
             }
             failed.add(batch, e);
-            if (batch.splitsAt(e)) {
-                return false;
+            if (!batch.splitsAt(e)) {
+                fail(batch, e, beganNs);
             }
-            fail(batch, e, beganNs);
-            return true;
+            return;
         }
         batch.first.warning = acknowledged(batch, acknowledgement);
-        return true;
     }
 
     /** Sends a call under its idempotency key, and sets its outcome. The key picks the stripe or member, so the server routes it. */
@@ -191,12 +189,13 @@ final class ProducerState {
     }
 
     /** Like {@link #store}, after the server has reported that a batch which had failed is stored under this number. */
-    private boolean storeAfterEarlier(AppendBatch batch, TidemarkException refusal) {
+    private void storeAfterEarlier(AppendBatch batch, TidemarkException refusal) {
         TidemarkException why = refusal;
         if (failed.isEmpty()) {
             failed.settle();
             seq++;
-            return store(batch, null);
+            store(batch, null);
+            return;
         }
         for (AppendBatch earlier = failed.otherThan(batch); earlier != null; earlier = failed.otherThan(earlier)) {
             Acknowledgement acknowledgement;
@@ -210,10 +209,12 @@ final class ProducerState {
                 break;
             }
             earlier.first.warning = acknowledged(earlier, acknowledgement);
-            return batch.first.hasOutcome() ? batch.last().hasOutcome() : store(batch, null);
+            if (!batch.first.hasOutcome()) {
+                store(batch, null);
+            }
+            return;
         }
         fail(batch, why.in(Doubt.REFUSED, ""), resources.nodes.time.nowNs());
-        return true;
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.tidemark.cli;
 
 import ch.qos.logback.classic.LoggerContext;
+import dev.tidemark.archive.queue.RemovedFileLogFilter;
 import dev.tidemark.cli.terminal.Terminal;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
@@ -136,7 +137,10 @@ public final class RepeatedMain {
         for (Thread thread : Thread.getAllStackTraces().keySet()) {
             if (thread.getName().equals("tidemark-heap-watch")) {
                 thread.interrupt();
-                ((LoggerContext) LoggerFactory.getILoggerFactory()).resetTurboFilterList();
+                // Each start adds a filter. The one of logback.xml must stay.
+                ((LoggerContext) LoggerFactory.getILoggerFactory())
+                        .getTurboFilterList()
+                        .removeIf(filter -> !(filter instanceof RemovedFileLogFilter));
             }
             // The client's timer belongs to no run. It waits for the end of idle connections.
             if (thread.getName().matches("(tidemark(?!-timer)|vert\\.?x|test-clock).*")) {

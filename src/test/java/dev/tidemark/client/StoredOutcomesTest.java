@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.FakeServer;
@@ -315,5 +316,44 @@ class StoredOutcomesTest {
                         .toList());
         server.answer(this::respond);
         assertEquals("stored stored", outcomes(producer, 2));
+    }
+
+    @Test
+    void aResendThatAProxyRefusesHoldsUpLaterCallsOnlyAfterAnUnknownOutcome() {
+        for (Fault first : List.of(new Fault(false, ofProxy(400)), FAULTS.get(2))) {
+            Producer producer = producer(false, false);
+            script.addAll(List.of(first, new Fault(false, ofProxy(400))));
+            assertEquals("UNKNOWN", outcomes(producer, 1));
+
+            assertThrows(TidemarkException.class, producer::resend);
+
+            assertEquals(first.answer.status() == 400 ? "stored" : "NO", outcomes(producer, 1));
+        }
+    }
+
+    @Test
+    void theSizeOfABatchGrowsWithTheLineAndShrinksForAProxy() {
+        server.answer(request -> {
+            var unused = queued.join();
+            return request.body().length() > 150_000
+                    ? ofProxy(413)
+                    : Answer.json(201, "{\"count\":1,\"first\":\"EVT1\",\"last\":\"EVT1\",\"cursor\":\"c\"}");
+        });
+        nowNs.set(Duration.ofDays(1).toNanos());
+        Producer producer = client.producer("s");
+        CompletableFuture<?> gate = new CompletableFuture<>();
+        queued = gate;
+
+        for (int call = 0; call < 25; call++) {
+            var unused = producer.send(NewEvent.text("x".repeat(20_000)));
+        }
+        gate.complete(null);
+        producer.flush();
+
+        assertEquals(
+                List.of(1, 8, 4, 4, 4, 4, 4, 4),
+                server.requests().stream()
+                        .map(request -> request.lines().size())
+                        .toList());
     }
 }

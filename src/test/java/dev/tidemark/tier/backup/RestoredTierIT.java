@@ -9,17 +9,21 @@ import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.Sample;
+import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Aged;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.tier.DirectoryStore;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.SegmentPacker;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StreamObjects;
@@ -31,9 +35,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -305,5 +312,106 @@ class RestoredTierIT {
                 Sample.at((damaged == 2 ? 1 : 2) * Sample.DAY_MS + 9, 0),
                 restored.get(0).last());
         assertEquals(0, restored.get(0).lost());
+    }
+
+    /** The older stream of the name {@code kept} is in doubt, so it is neither restored nor deleted. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRestoreWithTheSharedQueueKeepsTombstonesAndAllJournals(boolean hasQueue) throws IOException {
+        Source kept = source("kept", 2);
+        Source deleted = source("deleted", 3);
+        Source unusable = source("unusable", 4);
+        Source journal = new Source(recordOf(new StreamName("young").journal(), 5, Sample.DAY));
+        Source queue = hasQueue ? new Source(recordOf(StreamName.SHARED_QUEUE, 1, Sample.DAY)) : null;
+        for (Source source : Stream.of(kept, deleted, unusable, journal, queue)
+                .filter(Objects::nonNull)
+                .toList()) {
+            var unused = source.add();
+        }
+        var unused = List.of(put(deleted.record.tombstone(), 2), put(recordOf(new StreamName("kept"), 6, 0), 2));
+        damage(unusable.recordFile);
+
+        restore.run(root);
+
+        assertEquals(
+                hasQueue
+                        ? List.of(queue.record.id(), journal.record.id(), kept.record.id())
+                        : List.of(kept.record.id()),
+                restored.stream().map(Restore.Restored::stream).toList());
+        assertEquals(
+                hasQueue ? List.of(deleted.record.tombstone()) : List.of(),
+                new StreamRecords(root).listReadOnly().unfinished());
+    }
+
+    @Test
+    void aCollectionComesBackWithItsCheckpoints() throws IOException {
+        StreamName name = new StreamName("all");
+        Source collection = new Source(recordOf(name, 1, Sample.DAY).withSettings(Map.of(Setting.COLLECT, "orders/")));
+        Source plain = source("plain", 2);
+        Source own = new Source(recordOf(name.checkpoints(), 3, Sample.DAY));
+        Source stray = new Source(recordOf(new StreamName("plain").checkpoints(), 4, Sample.DAY));
+        var unused = List.of(collection.add(), plain.add(), own.add(), stray.add());
+
+        restore.run(root);
+
+        assertEquals(Set.of(collection.record, plain.record, own.record), Set.copyOf(restore.records()));
+    }
+
+    @Test
+    void aTierKeepsItsAgedEventsHidden() throws IOException {
+        Source source = source("s", 1);
+        var unused = source.add();
+        Erasure aged = Erasure.NONE.raised(Sample.at(4, 0), 5, Sample.at(5, 0), 1, Aged.Cause.ARCHIVE_MAX_AGE);
+        unused = put(source.record.with(aged), 2);
+
+        assertEquals(1, run());
+
+        assertEquals(aged, restore.records().get(0).erasure());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "86400000, 2", "172800000, 3"})
+    void aStartWritesOnlyTheDaysThatItNeeds(long neededMs, int days) throws IOException {
+        Source source = source("s", 1);
+        var unused = List.of(source.add(), source.add(), source.add());
+
+        assertEquals(1, restore.run(root, record -> neededMs));
+
+        assertEquals(days, ArchiveFiles.rollFiles(root, source.record).size());
+    }
+
+    @Test
+    void aLongRestoreReportsItsProgress() throws IOException {
+        FakeClock clock = FakeClock.atStart();
+        List<String> progress = new CopyOnWriteArrayList<>();
+        restore = new Restore(store, restored::add, clock, progress::add);
+        var unused = source("s", 1).add();
+        clock.advanceMs(60_000);
+        assertEquals(1, run());
+        assertEquals(List.of("the settings of 1 of 1 streams are read"), progress);
+        assertEquals(3, restore.steps());
+
+        clock.advanceMs(60_000);
+        store.delete(store.list("s/").stream()
+                .map(ObjectStore.Stored::name)
+                .filter(name -> name.endsWith(".seg"))
+                .findAny()
+                .orElseThrow());
+        assertEquals(1, run());
+
+        assertEquals("1 of 1 streams are restored, 0 MiB of events", progress.get(1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, the beginning", "1, EVT"})
+    void aMissingSegmentIsNamedByItsNeighbours(int day, String after) throws IOException {
+        Source source = source("s", 1);
+        Files.delete(List.of(source.add(), source.add(), source.add()).get(day));
+
+        assertEquals(1, run());
+
+        String finding = restored.get(0).damage().get(0);
+        assertTrue(finding.startsWith("no segment has the events of s between " + after), finding);
+        assertEquals(10, restored.get(0).lost());
     }
 }
