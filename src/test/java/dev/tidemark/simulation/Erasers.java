@@ -89,7 +89,9 @@ final class Erasers {
             erased.addAll(one.eraseForGood(leavesUnswept));
         }
         recovery.run();
-        all.forEach(ErasingClient::checkRead);
+        for (ErasingClient one : all) {
+            one.checkRead();
+        }
         model.payloads.awaitGone(erased, what);
     }
 

@@ -514,8 +514,16 @@ final class ErasingClient {
         return marksOf(erasedForGood::contains);
     }
 
-    void checkRead() {
-        world.check(site.owner.await("a read", read()), "%s can't be read", name);
+    void checkRead() throws IOException {
+        Future<?> read = read();
+        if (!site.owner.await("a read", read)
+                && read.cause() instanceof Problem problem
+                && problem.kind() == Problem.Kind.UNAVAILABLE) {
+            // The nodes of a restored cluster hand shards over, and a client retries then.
+            site.run(5_000);
+            read = read();
+        }
+        world.check(site.owner.await("a read", read), "%s can't be read: %s", name, read.cause());
     }
 
     /** Checks the sweep, a read and the audit while nothing fails. */

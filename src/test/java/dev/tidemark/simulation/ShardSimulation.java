@@ -6,6 +6,7 @@ import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.View;
@@ -347,9 +348,11 @@ final class ShardSimulation implements BackupTraffic.Others {
         }
     }
 
-    /** After a change of Redis, an interim owner waits for the tier like any other. */
-    private static boolean servesAsInterim(Shard shard) {
-        return shard.interim().isPresent() && !shard.metrics().live().liveLog().waitsForTier();
+    /** After a change of Redis, or with ids far ahead of the clock, an interim owner waits for the tier like any other. */
+    private boolean servesAsInterim(Shard shard) {
+        return shard.interim().isPresent()
+                && !shard.metrics().live().liveLog().waitsForTier()
+                && shard.metrics().ids().startMs() - world.time.wallMs() <= IdReservation.LEAD_MS_MAX;
     }
 
     // ---- the end
