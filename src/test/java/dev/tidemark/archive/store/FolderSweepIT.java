@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -43,6 +44,7 @@ class FolderSweepIT {
     private final List<Path> forced = new ArrayList<>();
 
     private int failingForce = -1;
+    private Consumer<Path> beforeForce = path -> {};
 
     private final Disk disk = new Disk() {
         @Override
@@ -58,6 +60,7 @@ class FolderSweepIT {
         @Override
         public void forceDirectory(Path directory) throws IOException {
             forced.add(directory);
+            beforeForce.accept(directory);
             if (forced.size() == failingForce) {
                 throw new IOException("Input/output error");
             }
@@ -284,6 +287,11 @@ class FolderSweepIT {
         fold(1, 1, 0);
         Path aside = putAside(0);
         erase(12);
+        FolderSweep sweep = archive.sweep(erasure);
+        // The search takes two steps, and so does the copy.
+        List<Next> steps = List.of(sweep.step(), sweep.step(), sweep.step(), sweep.step());
+        sweep.close();
+        assertEquals(List.of(Next.STEP, Next.STEP, Next.STEP, Next.SWAP), steps);
 
         assertEquals("", sweep());
 
@@ -317,5 +325,67 @@ class FolderSweepIT {
         reopen();
 
         assertEquals(isReported, sweep().startsWith("a missing file can't be rewritten"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aSecondSweepReplacesNothing(boolean isRecorded) throws IOException {
+        foldDays();
+        erase(2);
+        assertEquals("", sweep());
+        forced.clear();
+        if (isRecorded) {
+            erasure = erasure.sweptThrough(erasure.stamp(), 0);
+            // The file isn't even read then.
+            Path file = ArchiveFiles.file(root, 0);
+            ArchiveFiles.flip(file, ArchiveFiles.find(file, text(3)));
+        }
+
+        assertEquals("", sweep());
+
+        assertEquals(List.of(), forced);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aCopyThatDiffersFromItsOriginalReplacesNothing(int spoiled) throws IOException {
+        foldDays();
+        erase(2);
+        Object before = keyOf(0);
+        beforeForce = copy -> ArchiveFiles.flip(copy, ArchiveFiles.find(copy, text(spoiled)));
+
+        assertFalse(sweep().isEmpty());
+
+        assertEquals(before, keyOf(0));
+        beforeForce = path -> {};
+        assertEquals("", sweep());
+        assertSwept();
+    }
+
+    @Test
+    void aFileThatIsPutAsideAfterTheLastStepIsNamed() throws IOException {
+        foldDays();
+        erase(2);
+        byte[] original = Files.readAllBytes(ArchiveFiles.file(root, 0));
+        FolderSweep sweep = archive.sweep(erasure);
+        runUntil(Next.CLOSE, sweep, Next.STEP);
+        sweep.close();
+
+        Path aside = Files.write(putAside(0), original);
+
+        assertEquals("damaged files aren't rewritten: " + aside.getFileName(), sweep.trouble());
+    }
+
+    @Test
+    void aFileWhoseIndexHidesItsLastEventsIsNotCopied() throws IOException {
+        foldDays();
+        erase(1);
+        archive.close();
+        Path file = ArchiveFiles.file(root, 0);
+        int last = ArchiveFiles.find(file, text(2)) + text(2).length();
+        ArchiveFiles.zero(file, (last + 3) & ~3, ArchiveFiles.PAGE);
+        reopen();
+
+        assertEquals("damaged files aren't rewritten: " + file.getFileName(), sweep());
     }
 }

@@ -414,4 +414,52 @@ class RestoredTierIT {
         assertTrue(finding.startsWith("no segment has the events of s between " + after), finding);
         assertEquals(10, restored.get(0).lost());
     }
+
+    private List<String> checked(String only) throws IOException {
+        List<String> names = new ArrayList<>();
+        var unused = new BackupCheck(store)
+                .run(
+                        only,
+                        one -> names.add(
+                                one.stream().name().isShared()
+                                        ? "queue"
+                                        : "" + one.stream().name()));
+        return names;
+    }
+
+    @Test
+    void aCheckOfOneStreamReadsTheSharedQueueOnlyIfThatStreamHasNoFolder() throws IOException {
+        Source queue = new Source(recordOf(StreamName.SHARED_QUEUE, 1, Sample.DAY));
+        var unused = List.of(queue.add(), source("a", 2).add(), source("b", 3).add());
+
+        assertEquals(List.of("a"), checked("a"));
+        assertEquals(List.of("queue"), checked("young"));
+        assertEquals(List.of("queue", "a", "b"), checked(null));
+        assertFalse(new BackupCheck(store).isOfShard());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, 20, ''", "1, 10, 10 events are missing", "2, 10, ''"})
+    void aCheckCountsFromThePrunedBeginning(int cutOff, int events, String miscount) throws IOException {
+        Source source = source("s", 1);
+        Path pruned = source.add();
+        store.putText(
+                StreamObjects.of(source.record.id()).pruned(source.archive.watermark()), "", dir.resolve("scratch"));
+        List<Path> segments = List.of(pruned, source.add(), source.add(), source.add());
+        Files.delete(pruned);
+        if (cutOff >= 0) {
+            Files.write(segments.get(1 + cutOff), new byte[10]);
+        }
+        List<BackupCheck.Checked> checked = new ArrayList<>();
+
+        assertEquals(1, new BackupCheck(store).run(null, checked::add));
+
+        assertEquals(10 + events, checked.get(0).events());
+        assertEquals(cutOff < 0, checked.get(0).damage().isEmpty(), checked::toString);
+        assertEquals(
+                miscount,
+                checked.get(0).damage().stream()
+                        .filter(what -> what.matches("\\d+ events.*"))
+                        .collect(Collectors.joining()));
+    }
 }
