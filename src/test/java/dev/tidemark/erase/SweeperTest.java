@@ -14,6 +14,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.KeeperLimits;
@@ -131,14 +132,14 @@ class SweeperTest {
         steps.clear();
     }
 
-    private void fillLiveLog(String name, int count, int bytesEach) {
+    private void fillLiveLog(String name, int stripe, int count, int bytesEach) {
         byte[] payload = new byte[bytesEach];
         List<Event> events = IntStream.rangeClosed(1, count)
                 .mapToObj(n -> new Position(World.START_MS, n))
                 .map(id -> new Event(id, id, id.seq(), Event.NO_TIME, false, "text/plain", null, payload))
                 .toList();
         assertTrue(redis.connect(() -> {})
-                .compose(appender -> appender.append(stream(name).stripe(0), NewEntries.plain(events)))
+                .compose(appender -> appender.append(stream(name).stripe(stripe), NewEntries.plain(events)))
                 .succeeded());
     }
 
@@ -278,7 +279,7 @@ class SweeperTest {
     @ValueSource(ints = {1, 128, 129, 300})
     void anErasedEntryIsFoundOnAnyPageOfTheLiveLog(int erasedAt) {
         erased = erasedAt - 1;
-        fillLiveLog("b", 300, 1);
+        fillLiveLog("b", 0, 300, 1);
         erase("b");
         outcomes.put("trim b", Future.failedFuture("no fold"));
         pass(4_100);
@@ -290,7 +291,7 @@ class SweeperTest {
     @ParameterizedTest
     @CsvSource({"10000, 1, true", "10001, 1, false", "7, 1048576, true", "9, 1048576, false"})
     void anEntryAboveTheWatermarkIsBlankedOnlyInASmallLiveLog(int events, int bytesEach, boolean isBlanked) {
-        fillLiveLog("b", events, bytesEach);
+        fillLiveLog("b", 0, events, bytesEach);
         erase("b");
 
         pass(9_100);
@@ -345,5 +346,24 @@ class SweeperTest {
         assertEquals("", sweeper.warning());
         pass(100);
         assertFalse(sweeper.warning().isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void anyStripeThatFailsKeepsItsStreamUnswept(int failing) {
+        StreamId id = new StreamId(new StreamName("striped"), new Generation(1));
+        Map<Setting, Long> stripes = Map.of(Setting.STRIPES, 3L);
+        var unused = redis.create(id, 3, "{}");
+        streams.found(new CatalogEntry(new StreamRecord(id, stripes, 0, false), StreamSettings.DEFAULT.with(stripes)));
+        fillLiveLog("striped", failing, 1, 1);
+        erase("striped");
+        outcomes.put("trim striped", Future.failedFuture("no fold"));
+
+        pass(4_100);
+        assertFalse(stream("striped").erasure().isSwept());
+
+        outcomes.clear();
+        pass(1_000);
+        assertTrue(stream("striped").erasure().isSwept());
     }
 }

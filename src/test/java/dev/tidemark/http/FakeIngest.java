@@ -30,6 +30,9 @@ final class FakeIngest implements Ingest {
     /** The answer; null for the usual one. */
     volatile @Nullable Function<AppendRequest, Future<AppendResult>> answer;
 
+    /** The failures of the parts of a request for many streams. */
+    volatile Map<String, Throwable> failingStreams = Map.of();
+
     volatile Map<String, @Nullable Object> lastSettings = Map.of();
 
     FakeIngest(FakeReads reads) {
@@ -53,6 +56,9 @@ final class FakeIngest implements Ingest {
 
     @Override
     public Future<AppendResult> storePart(Part part) {
+        if (failingStreams.containsKey(part.stream().value())) {
+            return Future.failedFuture(failingStreams.get(part.stream().value()));
+        }
         FakeStream stream = reads.stream(part.stream().value());
         part.events().forEach(event -> stream.add(event.type(), event.payload()));
         return Future.succeededFuture(stored(stream, part.events().size(), false, "live", true));

@@ -324,4 +324,15 @@ class ReplicaWaitTest {
         assertEquals(List.of("1 500"), waits);
         assertTrue(replicas.risk().contains("doesn't allow ROLE"));
     }
+
+    /** The replica b has confirmed, and has left. Its successor c has only an older offset that equals the spare's. */
+    @Test
+    void aReplicaThatIsReplacedDuringTheWaitLetsNoSpareCount() {
+        start(1, "all witness", "ABS");
+        replicas.excuse(new ReplicaRanks(Set.of("s"), Set.of("a", "b", "c")));
+        have("ABs", "Acs", "ABs", "Acs");
+
+        assertEquals(
+                2, new ReplicaCount(replicas, redis, 3, Replicas.WAIT_MS).run().result());
+    }
 }

@@ -21,11 +21,9 @@ import dev.tidemark.support.Seed;
 import dev.tidemark.tier.ContentList;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.SegmentPacker;
+import dev.tidemark.tier.SentSegments;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierListing;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,12 +65,8 @@ class RestoredRecordsIT {
             var events = Sample.run(day * Sample.DAY_MS, day * 10 + 1, 10);
             ArchiveContract.fold(archive, events);
             ids.addAll(ArchiveContract.ids(events));
-            SegmentPacker packer = new SegmentPacker(archive.copy(backup.through(archive.id())));
-            ByteArrayOutputStream segment = new ByteArrayOutputStream();
-            for (byte[] piece = packer.next(); piece.length > 0; piece = packer.next()) {
-                segment.writeBytes(piece);
-            }
-            assertTrue(backup.add(archive.id(), new ByteArrayInputStream(segment.toByteArray()), () -> {}) > 0);
+            assertTrue(
+                    backup.add(archive.id(), SentSegments.sent(archive, backup.through(archive.id())), () -> {}) > 0);
         }
         backup.storeList();
     }

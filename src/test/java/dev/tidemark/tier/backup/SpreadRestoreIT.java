@@ -16,7 +16,9 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.Producer;
@@ -37,6 +39,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -59,6 +62,7 @@ class SpreadRestoreIT {
     private final ArchiveFiles files = new ArchiveFiles();
     private final List<StreamArchive> members = new ArrayList<>();
     private final List<Event> events = new ArrayList<>();
+    private final Map<Integer, Erasure> erasures = new HashMap<>();
     private final List<Restore.Restored> restored = new ArrayList<>();
 
     @AfterEach
@@ -104,7 +108,7 @@ class SpreadRestoreIT {
     }
 
     private Position copy(int index, Backup part) throws IOException {
-        part.record(ID, member(index).copy(Position.ZERO).record());
+        part.record(ID, RecordText.file(member(index).record().with(erasures.getOrDefault(index, Erasure.NONE))));
         SegmentPacker packer = new SegmentPacker(member(index).copy(part.through(ID)));
         ByteArrayOutputStream segment = new ByteArrayOutputStream();
         for (byte[] piece = packer.next(); piece.length > 0; piece = packer.next()) {
@@ -334,5 +338,24 @@ class SpreadRestoreIT {
             changed[i] = (char) (changed[i] ^ 1);
             assertNull(BackupCut.parseOrNull(new String(changed)), "character " + i);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1", "2", "0 1 2"})
+    void theErasuresOfEachMemberStay(String erasing) throws IOException {
+        for (int i = 0; i < MEMBERS; i++) {
+            fold(i, new Random(i), 1, 2, 3);
+            if (erasing.contains("" + i)) {
+                erasures.put(i, Erasure.NONE.with(Sample.at(2, i), Sample.DAY));
+            }
+        }
+        backUp(Sample.at(3, MEMBERS));
+
+        Erasure erasure = restore().record().erasure();
+
+        assertEquals(
+                erasures.keySet().stream().map(member -> Sample.at(2, member)).toList(),
+                events.stream().map(Event::id).filter(erasure::covers).toList());
+        assertFalse(erasure.isSwept());
     }
 }
