@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Each operation and each Redis command with a key, tried with a token for each right. Each has a stream of its own, with one event
@@ -324,6 +325,24 @@ class EveryRightIT {
                         ? !reply.replace(stream, "own-none").equals(redis.line(command.replace("~", "own-none")))
                         : !reply.startsWith("-NOPERM") && !reply.startsWith("-NOAUTH");
             }
+        });
+    }
+
+    /** These settings reach into another Redis, or into other streams. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"adopt\":{}}",
+                "{\"hold\":true}",
+                "{\"roll\":\"daily\",\"hold\":null}",
+                "{\"ignore_groups\":[\"g\"],\"roll\":\"daily\"}",
+                "{\"collect\":\"own-\"}"
+            })
+    void aSettingThatReachesBeyondItsStreamNeedsAdmin(String settings) throws Exception {
+        assertNeeds("admin", (token, stream) -> {
+            var response = call("PUT", "/v1/streams/" + stream, token, "application/json", settings);
+            return !List.of(401, 403).contains(response.statusCode())
+                    && !response.body().contains("no stream");
         });
     }
 }

@@ -495,4 +495,29 @@ class AdoptedStreamsIT {
             assertEquals(ServerProcess.TERMINATED, server.terminate());
         }
     }
+
+    @Test
+    void aStreamExpiresOnlyWhileItsSourceSaysThatTheKeyIsGone() {
+        String lifetime = "{\"expire_after\":\"1s\"}";
+        try (ServerProcess server = server()) {
+            Api api = server.api();
+            for (String key : List.of("kept", "unconfirmed", "gone")) {
+                add(key, 1, 1, 10);
+                assertEquals(201, api.put(key, "{\"adopt\":{}}").status());
+                awaitCount(api, key, 1);
+            }
+            producer.text("DEL", "unconfirmed", "gone");
+            List.of("kept", "gone")
+                    .forEach(key -> assertEquals(200, api.put(key, lifetime).status()));
+            Waiting.await().until(() -> api.get("/v1/streams/gone").status() == 404);
+
+            redis.close();
+            assertEquals(200, api.put("unconfirmed", lifetime).status());
+            assertEquals(201, api.put("later", "{\"expire_after\":\"2s\"}").status());
+            Waiting.await().until(() -> api.get("/v1/streams/later").status() == 404);
+            List.of("kept", "unconfirmed")
+                    .forEach(key ->
+                            assertEquals(200, api.get("/v1/streams/" + key).status()));
+        }
+    }
 }

@@ -14,10 +14,13 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Streams, names, paths, methods, health. */
 class StreamsIT {
@@ -466,5 +469,18 @@ class StreamsIT {
         assertEquals(404, edge.ask("POST", "/v1/streams/none/verify").status());
         assertEquals(400, edge.ask("POST", "/v1/streams/s/verify?x=1").status());
         assertEquals(405, edge.ask("GET", "/v1/streams/s/verify").status());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"NOTE NOTE NOTE, 0", "DAMAGED NOTE NOTE, 1", "NOTE COUNT NOTE, 1", "SWAPPED NOTE UNREADABLE, 2"})
+    void aCheckIsGoodOnlyWithoutAnyDamage(String kinds, int damages) throws Exception {
+        edge.reads.stream("s");
+        edge.reads.findings = Arrays.stream(kinds.split(" "))
+                .map(kind -> new Finding(Finding.Kind.valueOf(kind), "", Finding.NONE, Position.ZERO, "found"))
+                .toList();
+        List<String> lines =
+                edge.ask("POST", "/v1/streams/s/verify").text().lines().toList();
+        JsonObject end = new JsonObject(lines.get(lines.size() - 1));
+        assertEquals(List.of(damages == 0, damages), List.of(end.getBoolean("good"), end.getInteger("findings")));
     }
 }

@@ -297,6 +297,11 @@ class RespWriteIT {
         client.line("XGROUP CREATE in g 0");
         client.line("XREADGROUP GROUP g c STREAMS in >");
         assertHas("-ERR nothing was acknowledged", transaction(ack, "XADD out NOMKSTREAM * a b"));
+        for (int failing = 1; failing <= 3; failing++) {
+            String[] lines = {ack, "XADD mixed * a b", "XADD mixed * a b", "XADD mixed * a b"};
+            lines[failing] = "XADD mixed MAXLEN x * a b";
+            assertHas("-ERR nothing was acknowledged", transaction(lines));
+        }
         assertHas("*2\r\n:1\r\n$", transaction(ack, "XADD out * a b"));
     }
 

@@ -210,4 +210,20 @@ class BackupScriptsTest {
             assertTrue(backups.objects().keySet().stream().anyMatch(name -> name.startsWith(oldMember)));
         });
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aClusterGetsAllMembersOfStreamsOfDifferentWidths(boolean isWideFirst) throws Exception {
+        NodeScene.play(scene -> {
+            List<StreamKind> kinds = List.of(SPREAD, StreamKind.SPREAD_WINDOWED);
+            for (int i = 0; i < 2; i++) {
+                scene.appendToEach(scene.create(kinds.get(isWideFirst ? i : 1 - i)), 2);
+            }
+            scene.site().run(5_000);
+            Backups backups = scene.backups();
+            // This also checks the tier that a cluster's restore makes.
+            backups.complete();
+            assertTrue(backups.objects().keySet().stream().anyMatch(name -> name.startsWith("member-2/")));
+        });
+    }
 }

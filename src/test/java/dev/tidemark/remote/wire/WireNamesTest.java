@@ -7,6 +7,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.shard.Shard;
+import dev.tidemark.spread.WriteCalls;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -78,5 +80,17 @@ class WireNamesTest {
                 add(plain.getSimpleName() + "." + part.getName(), part.getGenericType());
             }
         }
+    }
+
+    /** A repeat after a broken link would store twice, or delete a stream that was created meanwhile. */
+    @Test
+    void eachCallThatStoresOrDeletesRunsOnce() {
+        assertEquals(
+                Set.of("create", "expire"),
+                Arrays.stream(WriteCalls.class.getDeclaredMethods())
+                        .filter(method -> Modifier.isAbstract(method.getModifiers()))
+                        .filter(method -> !new Operation(method).runsOnce())
+                        .map(Method::getName)
+                        .collect(Collectors.toSet()));
     }
 }

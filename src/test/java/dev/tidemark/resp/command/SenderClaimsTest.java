@@ -2,9 +2,17 @@ package dev.tidemark.resp.command;
 
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Sample;
+import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.Fields;
+import dev.tidemark.event.id.Position;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,5 +56,25 @@ class SenderClaimsTest {
             })
     void otherValuesAreNone(String value) {
         assertFalse(SenderClaims.areIn(value.getBytes(UTF_8)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7})
+    void eachFieldWithAClaimIsRenamed(int claims) {
+        List<byte[]> written = new ArrayList<>();
+        List<String> expected = new ArrayList<>();
+        for (int field = 0; field < 3; field++) {
+            boolean isClaim = (claims >> field & 1) == 1;
+            String value = isClaim ? "{\"tidemark-sender\":\"jwt:boss\"}" : "{}";
+            written.addAll(List.of("headers".getBytes(UTF_8), value.getBytes(UTF_8)));
+            expected.addAll(List.of(isClaim ? "unverified-headers" : "headers", value));
+        }
+        Position id = Sample.at(1, 0);
+        Event event = new Event(id, id, 1, Event.NO_TIME, false, ContentType.FIELDS, null, Fields.toJson(written));
+        assertEquals(
+                expected,
+                EventFields.of(Sample.chunk(List.of(event)), 0).stream()
+                        .map(word -> new String(word, UTF_8))
+                        .toList());
     }
 }

@@ -275,4 +275,15 @@ class RestoredRecordsIT {
         assertEquals(day == 3, restore.withoutEnd().contains(RECORD.id()));
         assertFalse(restore.lacksQueueEntries());
     }
+
+    @Test
+    void aFolderThatIsGoneAsAWholeIsMissed() throws IOException {
+        for (ObjectStore.Stored object :
+                store.list(StreamObjects.of(RECORD.id()).folder())) {
+            store.delete(object.name());
+        }
+        List<BackupCheck.Checked> checked = new ArrayList<>();
+        assertEquals(1, new BackupCheck(store).run(null, checked::add));
+        assertTrue(checked.get(0).damage().stream().anyMatch(what -> what.contains("missing")), checked::toString);
+    }
 }
