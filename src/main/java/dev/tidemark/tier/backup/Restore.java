@@ -126,15 +126,12 @@ public final class Restore {
      */
     private final Set<StreamId> withoutEnd = ConcurrentHashMap.newKeySet();
 
-    /** The segments of which no block could be found. */
-    private final Set<Part> unreadable = ConcurrentHashMap.newKeySet();
-
     private final List<String> leftOut = new ArrayList<>();
 
     /** True if the store had a shared queue at the last run. */
     private volatile boolean hasQueue;
 
-    /** Messages about the shared queue, if it lacks whole segments or its end. */
+    /** Messages about the shared queue, if the store lacks any of its entries. They may be deletions or erasures. */
     private volatile List<String> missingInQueue = List.of();
 
     /** True if any entry of the shared queue couldn't be restored. */
@@ -239,7 +236,7 @@ public final class Restore {
      *
      * @param isOfShard true if the store may have late uploads of deleted streams
      * @throws IOException if the shared queue was left out, because the names of its streams are unknown. Also if a
-     *     single server's queue lacks a segment or its end
+     *     single server's queue is missing in part, or damaged
      */
     public void reserveUnusable(Path root, boolean isOfShard) throws IOException {
         if (!isOfShard && !missingInQueue.isEmpty()) {
@@ -586,7 +583,7 @@ public final class Restore {
                 || !stream.segments().holes().isEmpty();
         isQueueDamaged =
                 lacksSegments || restored.lost() != 0 || !restored.damage().isEmpty();
-        if (lacksSegments || stream.segments().parts().stream().anyMatch(unreadable::contains)) {
+        if (lacksSegments || !restored.damage().isEmpty()) {
             missingInQueue = restored.after(stream.findings()).damage();
         }
     }
@@ -805,7 +802,6 @@ public final class Restore {
                 archive.compareWith(segment.end());
             }
         } catch (SegmentCodec.Damaged e) {
-            unreadable.add(part);
             archive.skip();
             damage.add(e.getMessage());
         }

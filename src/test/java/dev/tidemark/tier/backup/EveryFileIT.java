@@ -1,5 +1,6 @@
 package dev.tidemark.tier.backup;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -87,7 +88,9 @@ class EveryFileIT {
                 all.stream().filter(one -> one.toString().matches(wanted)).forEach(chosen::add);
             }
         }
-        return chosen.stream().map(one -> DynamicTest.dynamicTest(one.toString(), () -> run(one)));
+        return chosen.stream()
+                .map(one -> DynamicTest.dynamicTest(
+                        one.toString(), () -> assertDoesNotThrow(() -> run(one), one.toString())));
     }
 
     private static List<Case> cases(Path original, String copy) throws IOException {
