@@ -507,9 +507,15 @@ class AdoptedStreamsIT {
                 awaitCount(api, key, 1);
             }
             producer.text("DEL", "unconfirmed", "gone");
+            assertEquals(
+                    200, api.put("unconfirmed", "{\"expire_after\":\"20s\"}").status());
             List.of("kept", "gone")
                     .forEach(key -> assertEquals(200, api.put(key, lifetime).status()));
             Waiting.await().until(() -> api.get("/v1/streams/gone").status() == 404);
+            Waiting.await().untilAsserted(() -> {
+                String record = api.get("/v1/streams/unconfirmed/record").text();
+                assertTrue(record.matches("(?s).*key_gone\" : [1-9].*"), record);
+            });
 
             redis.close();
             assertEquals(200, api.put("unconfirmed", lifetime).status());
