@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.tier.ContentList;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -199,7 +200,11 @@ class LossScriptsTest {
         play(SERVER_WITH_TIER, FOLDERS, s -> {
             Position lost = s.append("s", "lost");
             s.stop();
-            assertTrue(s.world.bucket.keySet().removeIf(name -> name.endsWith(".seg")));
+            // Without the list of the tier's content, only the mark's digest shows the loss.
+            assertTrue(s.world
+                    .bucket
+                    .keySet()
+                    .removeIf(name -> name.endsWith(".seg") || name.startsWith(ContentList.ROOT)));
             s.startFromTier();
             s.assertLacks("s", lost);
         });

@@ -236,11 +236,11 @@ class YoungScriptsTest {
     void aStreamThatIsChangedWhileIdleHasNoGapAtTheNextOwner() throws Exception {
         play(CLUSTER, YOUNG, s -> {
             s.archive("s", "one");
+            Position watermark =
+                    s.call(backend -> backend.reads().seam(new StreamName("s"))).watermark();
             s.awaitIdle("s");
             s.world.refusedWrites = "put .*seg";
             s.create("s", Map.of("live_max_events", 77));
-            Position watermark =
-                    s.call(backend -> backend.reads().seam(new StreamName("s"))).watermark();
             assertEquals(watermark, s.world.redis.stateOf(s.kept("s").stripe(0)).lastGenerated());
             s.kill();
             s.world.refusedWrites = "";

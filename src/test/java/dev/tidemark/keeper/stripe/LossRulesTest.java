@@ -211,6 +211,10 @@ class LossRulesTest {
                         "a stop with everything folded needs no key",
                         ZERO,
                         rowOf(EndRule.KEY_IS_OLDER).change.andThen(f -> f.isAllFolded = true)),
+                new Row<>(
+                        "an older entry with the acknowledged ordinal is another one",
+                        at(30),
+                        f -> f.keyHas(at(25), event(3, 25))),
                 new Row<>("one of several stripes may end below W", ZERO, f -> {
                     f.stripes = 2;
                     f.isExact = false;
