@@ -154,4 +154,15 @@ class JwtKeysTest {
                     ClaimedRights.of(claims, "s", "", true));
         }
     }
+
+    @ParameterizedTest
+    @CsvSource({"2000000000, 2000000030000", "2000000000.5, 2000000030000", "3000000000, 3000000030000"})
+    void theRightsEndAtEachFormOfAnExpiry(String exp, long untilMs) throws Exception {
+        String token = RSA.token("RS256", claims().mergeIn(new JsonObject("{\"exp\":" + exp + "}")));
+        assertEquals(
+                untilMs,
+                new JwtKeys(vertx, OPTIONS, Issuer.set(RSA.jwk()))
+                        .find(token, this)
+                        .untilMs());
+    }
 }

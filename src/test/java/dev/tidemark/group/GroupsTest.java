@@ -365,4 +365,17 @@ class GroupsTest extends OneGroup {
         assertEquals(1, now(groups.list(world.name())).size());
         assertEquals(2, settle(Settle.Verb.ACK, "a", 1, 2));
     }
+
+    @Test
+    void anAppendWakesAWaitingTakeAfterEachQuietTime() {
+        create("ack_wait", "none");
+        for (int event = 1; event <= 3; event++) {
+            Future<Taken> waiting = ask("a", 1, 30_000, Take.Mode.PLAIN);
+            world.drain().append(1).drain();
+            assertTrue(waiting.isComplete());
+            assertEquals(event + "x1", text(waiting.result()));
+            elapse(60_000);
+            assertEquals(0, world.followers());
+        }
+    }
 }

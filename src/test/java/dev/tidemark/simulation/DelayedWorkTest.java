@@ -18,17 +18,24 @@ import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.simulation.machine.Holds;
+import dev.tidemark.simulation.machine.JobKind;
 import dev.tidemark.stream.Losses;
+import dev.tidemark.support.build.Slow;
 import dev.tidemark.tier.MemoryStore;
 import dev.tidemark.tier.backup.BackupCheck;
 import io.vertx.core.Future;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Work that an earlier attempt has begun ends after a later attempt, and must not touch that. */
@@ -192,5 +199,34 @@ class DelayedWorkTest {
         assertEquals(1, late.size());
         scene.world.bucket.keySet().removeAll(late.keySet());
         return late;
+    }
+
+    static IntStream points() {
+        return IntStream.range(0, 16);
+    }
+
+    /** The shard comes to a node, leaves, and comes back before that node has removed its old directories. */
+    @Slow
+    @ParameterizedTest
+    @MethodSource("points")
+    void aLateRemovalOfOldDirectoriesSparesThatOfTheNextServer(int point) throws Exception {
+        play(CLUSTER, FOLDERS, scene -> {
+            Site site = scene.site;
+            Operator operator = new Operator(scene.world, site, scene.model);
+            Owner first = site.owner;
+            Owner second = site.add();
+            site.run(2_000);
+            Holds.Trap trap = scene.world.holds.trap(JobKind.REMOVAL, point);
+            for (Owner leaving : List.of(first, second, first)) {
+                Owner next = leaving == first ? second : first;
+                assertTrue(operator.drain(next, false) && operator.drain(leaving, true));
+                scene.runUntil("the shard moves", () -> site.isServed() && site.ownerOf(0) == next);
+            }
+            assertTrue(trap.hasCaught());
+            // The directory of the fourth epoch.
+            Path witness = Files.createFile(site.directoryOf(0).resolve("4/witness"));
+            site.run(5_000);
+            assertTrue(Files.exists(witness));
+        });
     }
 }

@@ -10,6 +10,7 @@ import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.client.DurableAt;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,10 +38,11 @@ class DurableRightsIT {
     }
 
     @Test
-    void eachRequestNeedsItsRightAndALiveReadKeepsNeedingIt() {
+    void eachRequestNeedsItsRightAndALiveReadKeepsNeedingIt() throws IOException {
         String[] reader = token("reader", "--read", "a/");
         String[] writer = token("writer", "--write", "a/");
         String[] manager = token("manager", "--manage", "a/");
+        String[] narrowed = token("narrowed", "--read", "a/1");
         Path tokens = dir.resolve("tokens.yaml");
         Map<String, String> settings =
                 Map.of("TIDEMARK_AUTH_TOKENS_FILE", tokens.toString(), "TIDEMARK_STREAMS_AUTO_CREATE", "false");
@@ -57,6 +59,12 @@ class DurableRightsIT {
             assertEquals("x", stream.get("", reader).text());
             new DurableAt(server.url(), "b/1").put(TEXT, "", manager).expect(403);
             stream.send("DELETE", "", "", writer).expect(403);
+
+            var losing = stream.later("GET", "live=long-poll&offset=now", new byte[0], narrowed);
+            var ending = stream.events("now", narrowed);
+            Files.writeString(tokens, Files.readString(tokens).replace("a/1", "elsewhere/"));
+            assertTrue(losing.join().status() >= 403);
+            assertTrue(ending.body().noneMatch(line -> line.contains("streamClosed")));
 
             var polling = stream.later("GET", "live=long-poll&offset=now", new byte[0], reader);
             var events = stream.events("now", reader);

@@ -22,6 +22,8 @@ public enum JobKind {
             "archive.shared.ArchiveParts"),
     /** The search for missing files. */
     LOOK("archive.check.QuickCheck"),
+    /** The search for a shard's unused directories, and their removal. */
+    REMOVAL("cluster.ShardDirectories"),
     OTHER_JOB;
 
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);

@@ -30,6 +30,7 @@ import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.FaultyStore;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.SegmentPacker;
+import dev.tidemark.tier.SentSegments;
 import dev.tidemark.tier.StreamObjects;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Archives go into a backup in a directory and come back from it, also damaged ones. */
 class RestoreIT {
@@ -385,5 +387,22 @@ class RestoreIT {
             Path root = dir.resolve("failed-" + call);
             assertThrows(IOException.class, () -> new Restore(store, restored::add).run(root), "call " + call);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void newDamageCountsAlsoInAMember(boolean isMember) throws IOException {
+        Path root = dir.resolve("archive");
+        var unused = files.days(root, 2, EACH);
+        ArchiveFiles.flip(ArchiveFiles.file(root, 0), ArchiveFiles.find(ArchiveFiles.file(root, 0), "{\"n\":77}"));
+        StreamArchive archive = files.open(root);
+        Backup whole = Backup.open(store(), hole -> {});
+        Backup part = isMember ? whole.member(1) : whole;
+        part.record(archive.id(), archive.copy(Position.ZERO).record());
+
+        assertTrue(part.add(archive.id(), SentSegments.sent(archive, Position.ZERO), () -> {}) > 0);
+
+        assertEquals(1, whole.damaged());
+        assertEquals(1, whole.warnings().size());
     }
 }

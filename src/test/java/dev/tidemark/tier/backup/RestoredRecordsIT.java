@@ -8,6 +8,7 @@ import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.catalog.RecordText;
@@ -18,12 +19,14 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.support.Seed;
+import dev.tidemark.tier.ClusterTier;
 import dev.tidemark.tier.ContentList;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.SentSegments;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierListing;
+import dev.tidemark.tier.TierOwner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The record that a restore gives a stream. The backup has ten events for each of four days, in four segments. */
 class RestoredRecordsIT {
@@ -285,5 +289,20 @@ class RestoredRecordsIT {
         List<BackupCheck.Checked> checked = new ArrayList<>();
         assertEquals(1, new BackupCheck(store).run(null, checked::add));
         assertTrue(checked.get(0).damage().stream().anyMatch(what -> what.contains("missing")), checked::toString);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void verifyChecksEachShardOfACluster(int damaged) throws IOException {
+        Path tier = dir.resolve("tier");
+        Files.writeString(Files.createDirectories(tier.resolve("cluster")).resolve("claim"), "{\"shards\":3}");
+        for (int shard = 0; shard < 3; shard++) {
+            Path folder = tier.resolve(ClusterTier.folder(shard));
+            Trees.copy(dir.resolve("backup"), folder);
+            new TierOwner(new DirectoryStore(folder), "node", 1, dir).claimAfter("");
+        }
+        CopyScene.verify(tier).succeeded();
+        spoil(CopyScene.files(tier.resolve(ClusterTier.folder(damaged)), ".seg").get(0), "damaged");
+        CopyScene.assertFails(CopyScene.verify(tier), "(shard " + damaged + ")");
     }
 }

@@ -210,16 +210,9 @@ class RestoredTierIT {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "nothing, false, false",
-        "first damaged, true, false",
-        "middle missing, true, true",
-        "last damaged, true, true",
-        "last cut off, true, true",
-        "record damaged, true, true"
-    })
-    void aServerDoesNotStartWithoutTheSharedQueuesEnd(String spoiled, boolean lacks, boolean isRefused)
-            throws IOException {
+    @ValueSource(
+            strings = {"nothing", "first damaged", "middle missing", "last damaged", "last cut off", "record damaged"})
+    void aServerStartsOnlyWithAllOfTheSharedQueue(String spoiled) throws IOException {
         Source queue = new Source(recordOf(StreamName.SHARED_QUEUE, 1, Sample.DAY));
         List<Path> segments = List.of(queue.add(), queue.add(), queue.add());
         switch (spoiled) {
@@ -233,8 +226,8 @@ class RestoredTierIT {
 
         assertEquals(0, run());
 
-        assertEquals(lacks, restore.lacksQueueEntries());
-        if (isRefused) {
+        assertEquals(!spoiled.equals("nothing"), restore.lacksQueueEntries());
+        if (restore.lacksQueueEntries()) {
             assertThrows(IOException.class, () -> restore.reserveUnusable(root, false));
         } else {
             restore.reserveUnusable(root, false);
