@@ -12,12 +12,15 @@ import dev.tidemark.group.GroupInfo;
 import dev.tidemark.group.GroupSettings;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Take;
+import dev.tidemark.group.Taken;
 import dev.tidemark.group.Tally;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The edge in front of groups that are away, slow or wrong. */
 class GroupFaultsIT {
@@ -135,6 +138,20 @@ class GroupFaultsIT {
             String many = ACK.replace("\"1-1\"", "\"1-1\",".repeat(9_999) + "\"1-1\"");
             var unused = socket.send(many).send(many).send(ACK);
             assertEquals(4001, socket.closeCode());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"release", "reject"})
+    void aTakeWaitsForARefusalAndGoesOnIfThatFails(String verb) throws Exception {
+        try (RawWebSocket socket = greeted()) {
+            ScriptedGroups.Call take = groups.next("take");
+            var unused = socket.send(ACK.replace("ack", verb));
+            ScriptedGroups.Call refusal = groups.next("settle");
+            take.answer().complete(new Taken(new Generation(1), List.of(), List.of(), List.of(), false, false));
+            refusal.answer().fail(Problem.badRequest("refused"));
+            assertEquals(verb, socket.message().getString("verb"));
+            assertEquals("a", ((Take) groups.next("take").arguments().get(1)).consumer());
         }
     }
 }

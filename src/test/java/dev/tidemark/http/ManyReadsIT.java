@@ -338,4 +338,17 @@ class ManyReadsIT {
                         .collect(Collectors.toSet()));
         assertFalse(text.contains("\nid: "));
     }
+
+    @Test
+    void aPauseEndsWithItsSubscription() throws IOException {
+        append("paused", "1");
+        try (RawWebSocket socket = socket(admin)) {
+            subscribe(socket, "paused", "");
+            expect(socket, "hello paused", "caught_up paused");
+            socket.send(json("{'type':'pause','stream':'paused'}"));
+            socket.send(json("{'type':'unsubscribe','stream':'paused'}"));
+            subscribe(socket, "paused", ",'tail':1");
+            expect(socket, "unsubscribed paused", "hello paused", "events paused", "caught_up paused");
+        }
+    }
 }

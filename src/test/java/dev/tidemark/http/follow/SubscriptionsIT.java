@@ -19,14 +19,19 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -298,6 +303,32 @@ class SubscriptionsIT {
             }
         } finally {
             vertx.close().toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
+        }
+    }
+
+    /** The history fills the connection's buffer many times, and no heartbeat comes to help. */
+    @Test
+    void anEventStreamOfManyStreamsGoesOnWheneverItsBufferDrains() throws Exception {
+        for (int i = 0; i < 30; i++) {
+            assertEquals(
+                    201,
+                    api().append("bulky", List.of("\"" + "x".repeat(900_000) + "\""))
+                            .status());
+        }
+        HttpRequest request = api().request("/v1/subscribe?heartbeat=60")
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(
+                        "{\"streams\":[{\"stream\":\"bulky\",\"after\":\"earliest\"}]}"))
+                .build();
+        try (Stream<String> lines = HttpClient.newHttpClient()
+                .send(request, HttpResponse.BodyHandlers.ofLines())
+                .body()) {
+            assertEquals(
+                    30,
+                    CompletableFuture.supplyAsync(() -> lines.takeWhile(line -> !line.contains("caught_up"))
+                                    .mapToLong(line -> line.length() / 900_000)
+                                    .sum())
+                            .get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
     }
 }

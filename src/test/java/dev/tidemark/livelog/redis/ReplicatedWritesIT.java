@@ -3,6 +3,7 @@ package dev.tidemark.livelog.redis;
 import static dev.tidemark.livelog.LiveLogContract.await;
 import static dev.tidemark.livelog.LiveLogContract.events;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.tidemark.event.id.Generation;
@@ -20,12 +21,11 @@ import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each kind of write reaches a real primary whose one replica is frozen. None may count as stored, or as refused. */
+/** Writes reach a real primary whose one replica is frozen. */
 class ReplicatedWritesIT {
     private final StripeId stripe = new StripeId(new StreamId(new StreamName("s"), new Generation(7)), 0);
     private final RedisProcess primary = RedisProcess.start("--repl-diskless-sync-delay", "0");
@@ -33,11 +33,10 @@ class ReplicatedWritesIT {
     private RealLiveLog real;
     private StripeAppender appender;
 
-    @BeforeEach
-    void connect() throws Exception {
+    private void connectAndFreeze(boolean refuses) throws Exception {
         Waiting.await()
                 .until(() -> primary.ask("INFO", "replication").toString().contains("state=online"));
-        real = new RealLiveLog(RealLiveLog.patient(primary.address()).withReplicas(1, false, true));
+        real = new RealLiveLog(RealLiveLog.patient(primary.address()).withReplicas(1, false, refuses));
         appender = real.appender();
         await(real.onLoop(() -> appender.create(stripe)));
         await(real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(1, 1)))));
@@ -67,24 +66,41 @@ class ReplicatedWritesIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void appendsAreInDoubtAfterABrokenConnectionAndAfterTheWait(boolean breaks) {
+    void appendsAreInDoubtAfterABrokenConnectionAndAfterTheWait(boolean breaks) throws Exception {
+        connectAndFreeze(true);
         List<Future<Void>> writes = writeEachKind();
         if (breaks) {
-            Waiting.await()
-                    .until(() -> writes.get(0).isComplete()
-                            || primary.ask("CLIENT", "LIST").toString().contains("cmd=wait"));
+            Waiting.await().until(() -> writes.get(0).isComplete() || clients().contains("flags=b"));
             var unused = primary.ask("CLIENT", "KILL", "TYPE", "normal");
         }
         writes.forEach(write -> assertEquals(Kind.UNKNOWN, failureOf(write)));
     }
 
     @Test
-    void aFenceIsInDoubtAndALaterAppendIsNotSent() {
+    void aFenceIsInDoubtAndALaterAppendIsNotSent() throws Exception {
+        connectAndFreeze(true);
         assertEquals(
                 Kind.UNKNOWN,
                 failureOf(real.onLoop(
                         () -> appender.fence(stripe, events(2, 2).get(0).entry()))));
         assertEquals(
                 Kind.NOT_NOW, failureOf(real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(3, 3))))));
+    }
+
+    @Test
+    void aWriteThatIsSentDuringAWaitGetsAnother() throws Exception {
+        connectAndFreeze(false);
+        Future<Void> first = real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(2, 2))));
+        Waiting.await().until(() -> first.isComplete() || clients().contains("flags=b"));
+        Future<Void> second = real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(3, 3))));
+        await(real.onLoop(Future::succeededFuture));
+        Signals.send("CONT", replica.pid());
+        await(Future.all(first, second));
+        assertFalse(clients().contains("cmd=xadd"), this::clients);
+    }
+
+    /** Has the last command of each connection. */
+    private String clients() {
+        return primary.ask("CLIENT", "LIST").toString();
     }
 }

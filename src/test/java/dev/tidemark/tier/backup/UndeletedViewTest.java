@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Sample;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
@@ -180,12 +181,14 @@ class UndeletedViewTest {
     @ParameterizedTest
     @CsvSource({"-1,false", "0,false", "1,true"})
     void aLifetimeBeginsAnew(long aheadMs, boolean keepsItsEnd) throws IOException {
-        StreamRecord before =
-                record(ROOM, 1, Map.of(Setting.EXPIRE_AFTER, 60_000L, Setting.EXPIRE_AT, NOW_MS + aheadMs));
+        StreamRecord before = record(
+                        ROOM, 1, Map.of(Setting.EXPIRE_AFTER, 60_000L, Setting.EXPIRE_AT, NOW_MS + aheadMs))
+                .with(Erasure.NONE.with(Sample.at(5, 0), Sample.DAY));
         deleted(add(before));
 
         StreamRecord back = TierContents.of(view("room.1")).streams().get(0).record();
         assertEquals(keepsItsEnd ? before.settings() : Map.of(Setting.EXPIRE_AFTER, 60_000L), back.settings());
+        assertEquals(before.erasure(), back.erasure());
         assertEquals(NOW_MS, back.lifeFromMs());
         assertTrue(back.revision() > before.revision());
         assertEquals(1, notesWith("had a lifetime"));

@@ -1,0 +1,65 @@
+package dev.tidemark.http.follow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.access.AccessControl;
+import dev.tidemark.edge.ConnectionMemory;
+import dev.tidemark.edge.OtherOutput;
+import dev.tidemark.event.FakeClock;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.TimingWheel;
+import io.vertx.core.Vertx;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class FollowSessionTest {
+    private static final long BYTES_MAX = 1 << 20;
+
+    private final Vertx vertx = Vertx.vertx();
+    private final FakeClock clock = FakeClock.atStart();
+    private final List<String> calls = new ArrayList<>();
+
+    @AfterEach
+    void close() {
+        vertx.close().await();
+    }
+
+    /** Records each call but {@code writable}, which is true. */
+    private <T> T recording(Class<T> type) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, with) -> {
+            if (method.getName().equals("writable")) {
+                return true;
+            }
+            calls.add(method.getName());
+            return null;
+        }));
+    }
+
+    @Test
+    void aFollowerThatLacksMemoryIsWokenOnceThereIsSome() {
+        ConnectionMemory memory = new ConnectionMemory(BYTES_MAX, () -> BYTES_MAX, ClientMemory.unlimited(), clock);
+        FollowSession session = new FollowSession(recording(FollowOutput.class), new FollowMetrics(), memory, clock);
+        session.heartbeatMs = 15_000;
+        session.mustStayPermitted(new AccessControl(null, null, vertx, clock).caller(null), new StreamName("s"));
+        session.start(recording(Subscription.class));
+        LongConsumer other = OtherOutput.in(memory);
+
+        other.accept(BYTES_MAX);
+        assertFalse(session.writable());
+        assertEquals(TimingWheel.POLL_NS, session.visit(clock.monotonicNs()));
+        assertEquals(List.of("wake"), calls);
+
+        other.accept(0);
+        assertTrue(session.visit(clock.monotonicNs()) > TimingWheel.POLL_NS);
+        assertEquals(List.of("wake", "drained"), calls);
+        assertTrue(session.writable());
+    }
+}
