@@ -55,8 +55,10 @@ class FullHouseIT {
 
     private ServerProcess startOn(int port) {
         Path data = dir.resolve("data");
+        // A page responds to pings only while the test reads from it.
+        Map<String, String> settings = Map.of("TIDEMARK_HTTP_WEBSOCKET_PING", "5m");
         ServerProcess server =
-                ServerProcess.launchJar(ServerProcess.jar(), data, Map.of(), "serve", "--port", Integer.toString(port));
+                ServerProcess.launchJar(ServerProcess.jar(), data, settings, "serve", "--port", Integer.toString(port));
         server.awaitReady();
         return server;
     }
