@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AdopterTest {
     private static final int EVENT_BYTES_MAX = 1 << 20;
@@ -294,6 +296,37 @@ class AdopterTest {
         loop.drain();
         assertTrue(released.result());
         assertEquals(1, source.keys.get("orders").entries.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0 1 2", "1 0 2", "1 2 0", "2 1 0"})
+    void theOldestLargeEntryThatIsNotReleasedHoldsTheTrim(String releases) {
+        LiveStream orders = adopt("orders", Map.of(Setting.LIVE_MAX_EVENTS, 1L));
+        add("orders", 2, 1);
+        ModelKey key = source.keys.get("orders");
+        List<Position> large = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            add("orders", 1, EVENT_BYTES_MAX);
+            large.add(key.last);
+            add("orders", 2, 1);
+            loop.drain();
+        }
+        takeIn.fold(orders, adopter);
+        loop.drain();
+        List<Position> held = new ArrayList<>(large);
+
+        for (String index : releases.split(" ", -1)) {
+            assertEquals(held.get(0), key.entries.firstKey());
+            assertEquals(held.get(0), adopter.status(orders).tooLarge());
+            Position entry = large.get(Integer.parseInt(index));
+            var released = adopter.release(orders, entry);
+            loop.drain();
+            assertTrue(released.result());
+            held.remove(entry);
+        }
+
+        assertEquals(1, key.entries.size());
+        assertEquals(Position.ZERO, adopter.status(orders).tooLarge());
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.tidemark.livelog;
 
 import static dev.tidemark.livelog.LiveLogContract.at;
 import static dev.tidemark.livelog.LiveLogContract.await;
+import static dev.tidemark.livelog.LiveLogContract.events;
 import static dev.tidemark.livelog.LiveLogContract.kindOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,9 +13,13 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
+import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The part of a {@link LiveLog} that shards use beside the {@link LiveLogContract}. The real one and the fake each have a subclass. */
 abstract class PrefixContract {
@@ -25,6 +30,9 @@ abstract class PrefixContract {
 
     /** The live log of one more owner, in a Redis that was empty when the test began. */
     abstract LiveLog owner(long epoch);
+
+    /** Runs a call where the newest owner's appenders may be used. */
+    abstract <T> Future<T> onLoop(Supplier<Future<T>> call);
 
     private LiveLog opened(long epoch) {
         LiveLog log = owner(epoch);
@@ -107,6 +115,22 @@ abstract class PrefixContract {
         await(log.wake(STREAM, DESCRIPTION, at(5)));
         assertEquals(at(5), await(log.state(stripe)).lastGenerated());
         assertEquals(Map.of(NAME.value(), DESCRIPTION), await(log.registered()));
+    }
+
+    /** The key has the events 1 to 3. A removal may arrive after the stream has woken. */
+    @ParameterizedTest
+    @CsvSource({"0, true", "1, true", "2, true", "3, false", "4, false"})
+    void anIdleKeyStaysIfItHasAnEntryAboveTheWatermark(int watermark, boolean stays) {
+        LiveLog log = opened(1);
+        StripeId stripe = new StripeId(STREAM, 0);
+        await(log.wake(STREAM, DESCRIPTION, at(0)));
+        StripeAppender appender = await(onLoop(() -> log.connect(() -> {})));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(events(1, 3)))));
+
+        await(log.removeIdleKeys(STREAM, at(watermark)));
+
+        assertEquals(stays, await(log.state(stripe)).exists());
+        assertEquals(stays ? 3 : 0, await(log.state(stripe)).length());
     }
 
     @Test

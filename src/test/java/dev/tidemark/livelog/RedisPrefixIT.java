@@ -1,8 +1,10 @@
 package dev.tidemark.livelog;
 
 import dev.tidemark.livelog.redis.PrefixOwner;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 
 final class RedisPrefixIT extends PrefixContract {
@@ -15,6 +17,11 @@ final class RedisPrefixIT extends PrefixContract {
                 new RealLiveLog(RealLiveLog.patient(redis.address()), new PrefixOwner("shard", "node " + epoch, epoch));
         owners.add(next);
         return next.log();
+    }
+
+    @Override
+    <T> Future<T> onLoop(Supplier<Future<T>> call) {
+        return owners.get(owners.size() - 1).onLoop(call);
     }
 
     @AfterEach

@@ -138,6 +138,31 @@ class SweptPlacesTest {
         });
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "SERVER_WITH_TIER, .*",
+        "SERVER_WITH_TIER, put s/!1fshared.*",
+        "SERVER_WITH_TIER, delete s/!1fshared.*",
+        "SERVER_WITH_TIER, ''",
+        "CLUSTER, delete s/!1fshared.*"
+    })
+    void aYoungStreamIsNotSweptWhileTheTierKeepsTheOldQueue(Plan.Kind kind, String refusedWrites) throws Exception {
+        play(kind, YOUNG + " erase_within=8s", s -> {
+            Position id = append(s, "a b c").get(1);
+            s.stopAndStart();
+            erase(s, id);
+            s.world.refusedWrites = refusedWrites;
+            s.world.failingRequestsPercent = refusedWrites.isEmpty() ? 100 : 0;
+            // That is longer than a round waits for the tier.
+            s.run(70_000);
+            assertTrue(placesOf(s, "b").contains("tier"));
+            assertTrue(seam(s).erased().isSweeping());
+            s.world.refusedWrites = "";
+            s.world.failingRequestsPercent = 0;
+            assertSwept(s, "a _ c");
+        });
+    }
+
     @Test
     void aSegmentThatCannotBeReadHoldsUpNoOther() throws Exception {
         play(SERVER_WITH_TIER, FOLDERS, s -> {

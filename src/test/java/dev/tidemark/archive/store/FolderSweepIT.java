@@ -250,6 +250,33 @@ class FolderSweepIT {
     }
 
     @ParameterizedTest
+    @CsvSource({"0, false", "1, false", "2, false", "0, true", "2, true"})
+    void aFileWithoutRoomForItsCopyIsNamedAlthoughTheOthersAreReplaced(int day, boolean hasAside) throws IOException {
+        foldDays();
+        if (hasAside) {
+            var unused = putAside(1);
+        }
+        erase(1, 4, 7);
+        FolderSweep sweep = archive.sweep(erasure);
+        for (int file = 0; file < day; file++) {
+            runUntil(Next.SWAP, sweep, Next.STEP);
+            assertEquals(Next.STEP, sweep.swap());
+        }
+
+        usableBytes = 0;
+        Next next = sweep.step();
+        usableBytes = Long.MAX_VALUE / 2;
+        runUntil(Next.CLOSE, sweep, next);
+        sweep.close();
+
+        assertEquals(
+                "the disk has no room for a copy of "
+                        + ArchiveFiles.file(root, day).getFileName(),
+                sweep.trouble());
+        assertEquals(List.of(3 * day + 1), remains());
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void eventsThatAreFoldedDuringTheCopyStay(int day) throws IOException {
         foldDays();

@@ -1,10 +1,15 @@
 package dev.tidemark.livelog.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.FakeClock;
 import io.vertx.core.Future;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AofScrubberTest implements AofScrubber.Redis {
 
@@ -12,7 +17,9 @@ class AofScrubberTest implements AofScrubber.Redis {
     private final AofScrubber scrubbing = new AofScrubber(this, 10_000, clock);
     private String answer = "Background append only file rewriting started";
     private String outcome = "aof_last_bgrewrite_status:ok aof_last_rewrite_time_sec:0";
+    private boolean isRunning;
     private int rewrites;
+    private int cleanUps;
 
     @Override
     public Future<String> rewrite() {
@@ -22,11 +29,12 @@ class AofScrubberTest implements AofScrubber.Redis {
 
     @Override
     public Future<String> persistence() {
-        return Future.succeededFuture("aof_rewrite_in_progress:0 " + outcome);
+        return Future.succeededFuture("aof_rewrite_in_progress:" + (isRunning ? "1 " : "0 ") + outcome);
     }
 
     @Override
     public Future<?> removeLeftovers() {
+        cleanUps++;
         return Future.succeededFuture();
     }
 
@@ -60,5 +68,51 @@ class AofScrubberTest implements AofScrubber.Redis {
         assertEquals(1, rewritesIn(6));
         outcome = "aof_last_bgrewrite_status:ok aof_last_rewrite_time_sec:0";
         assertEquals(1, rewritesIn(60));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # response to the request | status of the last rewrite | its seconds
+            ''                                                            | ok  |  0
+            ERR Background append only file rewriting already in progress | ok  |  0
+            Background append only file rewriting scheduled               | ok  |  0
+            Background append only file rewriting started                 | err |  0
+            Background append only file rewriting started                 | ok  | -1
+            """)
+    void erasedEventsAreGoneOnlyAfterARewriteHasBegunAndSucceeded(String response, String status, int seconds) {
+        String started = answer;
+        String succeeded = outcome;
+        answer = response;
+        outcome = "aof_last_bgrewrite_status:" + status + " aof_last_rewrite_time_sec:" + seconds;
+        BooleanSupplier isGone = scrubbing.erased();
+
+        assertEquals(1, rewritesIn(1));
+        assertTrue(rewritesIn(13) > 0);
+        assertFalse(isGone.getAsBoolean());
+        assertEquals(0, cleanUps);
+
+        answer = started;
+        outcome = succeeded;
+        assertEquals(1, rewritesIn(60));
+        assertTrue(isGone.getAsBoolean());
+        assertEquals(1, cleanUps);
+    }
+
+    @Test
+    void anErasureDuringARewriteNeedsAnotherOne() {
+        BooleanSupplier first = scrubbing.erased();
+        isRunning = true;
+        assertEquals(1, rewritesIn(10));
+        BooleanSupplier second = scrubbing.erased();
+        assertEquals(0, rewritesIn(10));
+        assertFalse(first.getAsBoolean());
+
+        isRunning = false;
+        assertEquals(0, rewritesIn(1));
+        assertTrue(first.getAsBoolean());
+        assertFalse(second.getAsBoolean());
+
+        assertEquals(1, rewritesIn(2));
+        assertTrue(second.getAsBoolean());
     }
 }

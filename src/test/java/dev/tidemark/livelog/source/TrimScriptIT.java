@@ -83,10 +83,14 @@ class TrimScriptIT {
         before.forEach(line -> requests.add(request(line)));
         requests.addAll(List.of(TrimScript.request(key, trim), request("EXEC")));
         var unused = redis.batch(requests).await();
+        return oldest(key);
+    }
+
+    private String oldest(String key) {
         return send("XRANGE " + key + " - + COUNT 1").get(0).get(0).toString();
     }
 
-    /** A group is {@code name:delivered}, or {@code name:delivered:pending}. */
+    /** A group is {@code name:delivered}, or {@code name:delivered:pending:pending…}. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             # archived | window from | groups              | are respected | oldest left
@@ -97,6 +101,9 @@ class TrimScriptIT {
             8          | 6           | a:4 b:5 c:2         | true          | 2-0
             8          | 6           | a:9:3 b:4           | true          | 3-0
             8          | 6           | a:4 b:9:5           | true          | 4-0
+            8          | 6           | a:9:2:4:7           | true          | 2-0
+            8          | 6           | a:9:5:3 b:9:8:4     | true          | 3-0
+            8          | 6           | a:9:7:8             | true          | 6-0
             8          | 6           | a:4 ignored:1 z:5   | true          | 4-0
             8          | 6           | a:5 ignored:1 z:4   | true          | 4-0
             8          | 6           | a:9:1 b:2           | false         | 6-0
@@ -108,8 +115,8 @@ class TrimScriptIT {
         for (String group : groups.split(" ", -1)) {
             String[] parts = group.split(":", -1);
             setUp.add("XGROUP CREATE %s %s %s-0".formatted(key, parts[0], parts[1]));
-            if (parts.length > 2) {
-                setUp.add("XCLAIM %s %s worker 0 %s-0 FORCE".formatted(key, parts[0], parts[2]));
+            for (int i = 2; i < parts.length; i++) {
+                setUp.add("XCLAIM %s %s worker%d 0 %s-0 FORCE".formatted(key, parts[0], i, parts[i]));
             }
         }
         assertEquals(oldest, trim(key, setUp, archived, windowFrom, areRespected));
@@ -127,5 +134,48 @@ class TrimScriptIT {
         List<String> use =
                 active == null ? List.of() : List.of("XREADGROUP GROUP g " + active + " STREAMS " + key + " 0");
         assertEquals(oldest, trim(key, use, 8, 6, true));
+    }
+
+    private SourceTrim.Outcome keepNewest(String key, int count, Position archived, boolean createsGroup) {
+        SourceTrim trim = new SourceTrim("own", createsGroup, archived, Position.ZERO, count, 100, true, List.of(), 0);
+        return TrimScript.outcome(redis.send(TrimScript.request(key, trim)).await());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9, 1, 9-0", "9, 3, 7-0", "9, 8, 2-0", "9, 9, 1-0", "9, 10, 1-0", "5, 3, 5-0"})
+    void theNewestEntriesStay(int archived, int count, String oldest) {
+        String key = newKey();
+
+        SourceTrim.Outcome outcome = keepNewest(key, count, new Position(archived, 0), true);
+
+        assertEquals(oldest, oldest(key));
+        assertEquals(9 - send("XLEN " + key).toLong(), outcome.removed());
+    }
+
+    /** The key may have been created again, with entries that the archive lacks. */
+    @ParameterizedTest
+    @CsvSource({"8, true, true", "8, false, false", "10, true, false"})
+    void aKeyWithoutOurGroupIsTrimmedOnlyIfItHasTheArchivedEntry(int archived, boolean createsGroup, boolean trims) {
+        String key = newKey();
+
+        SourceTrim.Outcome outcome = keepNewest(key, 3, new Position(archived, 0), createsGroup);
+
+        assertEquals(trims, outcome.grouped());
+        assertEquals(trims ? "7-0" : "1-0", oldest(key));
+        assertEquals(trims ? 1 : 0, send("XINFO GROUPS " + key).size());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"99, 0, 100, 0", "10, 9, 10, 10", "10, 11, 11, 10", "10, 9007199254740992, 10, 9007199254740993"})
+    void idsAreComparedAsExactNumbers(long neededMs, long neededSeq, long archivedMs, long archivedSeq) {
+        String key = newKey();
+        String needed = new Position(neededMs, neededSeq).entryId();
+        Position archived = new Position(archivedMs, archivedSeq);
+        List.of(needed, archived.entryId()).forEach(id -> send("XADD " + key + " " + id + " a b"));
+        var unused = send("XGROUP CREATE " + key + " slow " + needed);
+
+        assertEquals("slow", keepNewest(key, 1, archived, true).blockingGroup());
+
+        assertEquals(needed, oldest(key));
     }
 }

@@ -1,5 +1,7 @@
 package dev.tidemark.tier.backup;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,6 +20,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.http.HttpRequest;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +28,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -288,6 +292,23 @@ class BackupIT {
                 "--data",
                 dir.resolve("data").toString()));
         assertEquals(2, refused.exit(), refused::err);
+    }
+
+    /** With an older list, the run would mark a stream that the other run has copied as deleted. */
+    @Test
+    void aRunWaitsForAnotherAndThenListsTheStreams(@TempDir Path backup) throws Exception {
+        Process waiting;
+        try (FileChannel other = FileChannel.open(backup.resolve("backup.lock"), CREATE, WRITE)) {
+            other.lock();
+            waiting = new ProcessBuilder(Command.command(List.of("backup", "--url", SERVER.url(), backup.toString())))
+                    .start();
+            assertTrue(waiting.errorReader().readLine().contains("waiting for its end"));
+            assertEquals(201, SERVER.api().append("later", List.of("1", "2")).status());
+        }
+        assertTrue(waiting.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS));
+        assertEquals(0, waiting.exitValue());
+        Command verified = CopyScene.verify(backup).succeeded();
+        assertTrue(verified.text().contains("later: good, 2 events"), verified::text);
     }
 
     @Test

@@ -24,15 +24,12 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -355,26 +352,6 @@ class PartialBackupIT {
             verify(scene.backup()).succeeded();
             scene.restore(scene.backup()).succeeded();
             scene.readRestored("s").assertWhole(ids);
-        }
-    }
-
-    @Test
-    void aSecondRunWaitsForTheFirst() throws Exception {
-        try (ServerProcess server = scene.start()) {
-            backUpInThreeRuns(server);
-            Process second;
-            try (FileChannel first =
-                    FileChannel.open(scene.backup().resolve("backup.lock"), StandardOpenOption.WRITE)) {
-                first.lock();
-                second = new ProcessBuilder(Command.command(List.of(
-                                "backup", "--url", server.url(), scene.backup().toString())))
-                        .start();
-                assertTrue(second.errorReader().readLine().contains("waiting for its end"));
-                days.archive(server.api(), "later", 2, 0);
-            }
-            assertTrue(second.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS));
-            assertEquals(0, second.exitValue());
-            assertTrue(verify(scene.backup()).succeeded().text().contains("later: good, 20 events"));
         }
     }
 

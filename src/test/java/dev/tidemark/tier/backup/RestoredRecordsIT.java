@@ -15,9 +15,13 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Aged;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.support.Command;
 import dev.tidemark.support.Seed;
 import dev.tidemark.tier.ClusterTier;
 import dev.tidemark.tier.ContentList;
@@ -278,6 +282,48 @@ class RestoredRecordsIT {
         assertTrue(restored.get(0).damage().get(0).contains(name), restored::toString);
         assertEquals(day == 3, restore.withoutEnd().contains(RECORD.id()));
         assertFalse(restore.lacksQueueEntries());
+    }
+
+    /** A second stream is intact in each case. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # segment | record | list | the command's last line | a message
+            intact  | intact  | intact  | 2 streams restored                | the loss is accepted
+            missing | intact  | intact  | 2 streams restored, 1 with damage | .seg is missing
+            damaged | damaged | intact  | 2 streams restored, 1 with damage | a spare copy of the record is used
+            intact  | intact  | damaged | 2 streams restored, 1 with damage | may be missing unnoticed
+            intact  | intact  | missing | 2 streams restored, 1 with damage | --accept-loss has no effect
+            damaged | intact  | missing | 2 streams restored, 2 with damage | .seg is damaged
+            intact  | damaged | damaged | 1 stream restored, 2 with damage  | is left out, because
+            """)
+    void theCommandFailsForAnyDamage(String segment, String record, String list, String summary, String message)
+            throws IOException {
+        Path ownRecord = newest(StreamObjects::isRecord);
+        record(new StreamRecord(new StreamId(new StreamName("other"), new Generation(1)), Map.of(), Sample.DAY, false));
+        spoil(newest(name -> name.endsWith(".seg")), segment);
+        spoil(ownRecord, record);
+        spoil(newest(name -> name.startsWith(ContentList.ROOT)), list);
+        CopyScene scene = new CopyScene(dir);
+
+        Command restore = scene.restore(scene.backup());
+
+        assertTrue(restore.text().endsWith(summary + "\n"), restore::text);
+        assertTrue(restore.err().contains(message), restore::err);
+        assertEquals(summary.endsWith("restored") ? 0 : 1, restore.exit());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theCommandFailsIfTheLastRunHasMissedAWholeStream(boolean isWhole) throws IOException {
+        StreamId missed = isWhole ? new StreamId(new StreamName("other"), new Generation(1)) : RECORD.id();
+        UnfinishedRunFile.write(store, List.of(missed));
+        CopyScene scene = new CopyScene(dir);
+
+        Command restore = scene.restore(scene.backup());
+
+        assertTrue(restore.text().endsWith(isWhole ? "restored, 1 left out\n" : "restored\n"), restore::text);
+        assertTrue(restore.err().contains("was interrupted or incomplete"), restore::err);
+        assertEquals(isWhole ? 1 : 0, restore.exit());
     }
 
     @Test

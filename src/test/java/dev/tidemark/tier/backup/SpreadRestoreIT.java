@@ -18,6 +18,9 @@ import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.cluster.init.ClusterInit;
+import dev.tidemark.cluster.init.ClusterRestore;
+import dev.tidemark.event.Aged;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
@@ -29,10 +32,14 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.spread.Spread;
+import dev.tidemark.tier.ClusterTier;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.MemoryStore;
 import dev.tidemark.tier.SegmentPacker;
 import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierContents;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -357,5 +364,67 @@ class SpreadRestoreIT {
                 erasures.keySet().stream().map(member -> Sample.at(2, member)).toList(),
                 events.stream().map(Event::id).filter(erasure::covers).toList());
         assertFalse(erasure.isSwept());
+    }
+
+    private MemoryStore restoreCluster(boolean acceptsLoss) throws IOException {
+        MemoryStore tier = new MemoryStore();
+        var options = new ClusterInit.Options("backup", "new", MEMBERS, acceptsLoss, true);
+        var unused = new ClusterRestore(store(), tier, options, dir, message -> {}).run();
+        return tier;
+    }
+
+    /** The record that the owner of a member's shard finds at its start. */
+    private static StreamRecord recordIn(MemoryStore tier, int member) throws IOException {
+        String folder = ClusterTier.folder(Spread.shardOf(ID.name(), member, MEMBERS)) + "/";
+        MemoryStore shard = new MemoryStore();
+        tier.objects
+                .subMap(folder, folder + Character.MAX_VALUE)
+                .forEach((name, bytes) -> shard.objects.put(name.substring(folder.length()), bytes));
+        TierContents.StoredStream stream = TierContents.of(shard).streams().get(0);
+        assertTrue(stream.isRecordStored(), "the tier has another record than a restore would use");
+        return stream.record();
+    }
+
+    /** One member has erased its first event on request, and its second one for its age. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aClusterGetsBackTheAgedEventsOfAnyMember(int aged) throws IOException {
+        for (int i = 0; i < MEMBERS; i++) {
+            fold(i, new Random(i), 1, 2, 3);
+        }
+        erasures.put(
+                aged,
+                Erasure.NONE
+                        .raised(Sample.at(1, aged), 1, Sample.at(2, aged), Sample.DAY)
+                        .raised(Sample.at(2, aged), 2, Sample.at(3, aged), Sample.DAY, Aged.Cause.ARCHIVE_MAX_AGE));
+        backUp(Sample.at(3, MEMBERS));
+
+        MemoryStore tier = restoreCluster(false);
+
+        for (int i = 0; i < MEMBERS; i++) {
+            StreamRecord record = recordIn(tier, i);
+            assertEquals(member(i).record().membership(), record.membership());
+            assertEquals(
+                    i == aged ? Sample.at(1, aged) : Position.ZERO,
+                    record.erasure().through());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aClusterGetsTheSpareCopyOfAnyMembersDamagedRecord(int damaged) throws IOException {
+        fillAll();
+        backUp(Sample.at(60, 0));
+        Backup.open(store(), hole -> {}).member(damaged).storeList();
+        Path folder = dir.resolve("backup/member-" + damaged)
+                .resolve(StreamObjects.of(ID).folder());
+        CopyScene.flip(CopyScene.files(folder, ".json").get(0), 10);
+
+        assertThrows(ClusterInit.Refused.class, () -> restoreCluster(false));
+        MemoryStore tier = restoreCluster(true);
+
+        for (int i = 0; i < MEMBERS; i++) {
+            assertEquals(member(i).record(), recordIn(tier, i));
+        }
     }
 }
