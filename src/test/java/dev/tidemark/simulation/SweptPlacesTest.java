@@ -138,27 +138,31 @@ class SweptPlacesTest {
         });
     }
 
+    /** An outage during the wait says nothing about the tier's content. */
     @ParameterizedTest
     @CsvSource({
-        "SERVER_WITH_TIER, .*",
-        "SERVER_WITH_TIER, put s/!1fshared.*",
-        "SERVER_WITH_TIER, delete s/!1fshared.*",
-        "SERVER_WITH_TIER, ''",
-        "CLUSTER, delete s/!1fshared.*"
+        "SERVER_WITH_TIER, put, 0",
+        "SERVER_WITH_TIER, put, 5000",
+        "SERVER_WITH_TIER, delete, 0",
+        "SERVER_WITH_TIER, delete, 5000",
+        "CLUSTER, delete, 5000"
     })
-    void aYoungStreamIsNotSweptWhileTheTierKeepsTheOldQueue(Plan.Kind kind, String refusedWrites) throws Exception {
+    void aYoungStreamIsNotSweptWhileTheTierKeepsTheOldQueue(Plan.Kind kind, String refused, long outageMs)
+            throws Exception {
         play(kind, YOUNG + " erase_within=8s", s -> {
             Position id = append(s, "a b c").get(1);
             s.stopAndStart();
             erase(s, id);
-            s.world.refusedWrites = refusedWrites;
-            s.world.failingRequestsPercent = refusedWrites.isEmpty() ? 100 : 0;
+            s.world.refusedWrites = refused + " s/!1fshared.*";
+            s.run(20_000);
+            s.world.failingRequestsPercent = 100;
+            s.run(outageMs);
+            s.world.failingRequestsPercent = 0;
             // That is longer than a round waits for the tier.
             s.run(70_000);
             assertTrue(placesOf(s, "b").contains("tier"));
             assertTrue(seam(s).erased().isSweeping());
             s.world.refusedWrites = "";
-            s.world.failingRequestsPercent = 0;
             assertSwept(s, "a _ c");
         });
     }
