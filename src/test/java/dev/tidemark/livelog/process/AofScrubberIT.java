@@ -36,7 +36,7 @@ class AofScrubberIT {
     @BeforeEach
     void start(@TempDir Path data) {
         String path = System.getProperty("tidemark.redis.path", "");
-        int timeoutMs = (int) (Waiting.DEADLINE_S * 1_000);
+        int timeoutMs = Waiting.DEADLINE_S * 1_000;
         var settings = new ChildRedis.Settings(data, "always", 64 << 20, path, timeoutMs, timeoutMs);
         child = await(ChildRedis.start(vertx, settings, Clock.system(), () -> {}));
         directory = data.resolve("redis");
