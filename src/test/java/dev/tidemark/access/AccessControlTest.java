@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tokens and keys that change, or can't be read, while the server runs. */
 class AccessControlTest {
@@ -194,5 +196,40 @@ class AccessControlTest {
         assertTrue(unchecked.warnings().toString().contains("set auth.jwt.issuer and auth.jwt.audience,"));
         assertTrue(withIssuer("any", null).warnings().toString().contains("set auth.jwt.audience,"));
         assertEquals(List.of(), withIssuer("https://i/", "us").warnings());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {Tokens.NEVER, 60_000})
+    void aRevokedTokenEndsAtOnceWheneverItWouldExpire(long untilMs, @TempDir Path dir) {
+        Path file = dir.resolve("tokens.yaml");
+        TokensFile tokens = new TokensFile(file);
+        String revoked = tokens.create("revoked", Rights.ALL, untilMs);
+        String kept = tokens.create("kept", Rights.ALL, untilMs);
+        AccessControl access = new AccessControl(file, null, vertx, clock);
+        List<Caller> connected = List.of(access.caller(revoked), access.caller(kept));
+        assertEquals(
+                List.of(true, true), connected.stream().map(Caller::isKnown).toList());
+
+        assertTrue(tokens.revoke("revoked"));
+        access.reload();
+
+        assertEquals(
+                List.of(false, true), connected.stream().map(Caller::isKnown).toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " \n\n", "# none\n", "{}\n"})
+    void aFileWithoutTokensRevokesAll(String text, @TempDir Path dir) throws Exception {
+        Path file = dir.resolve("tokens.yaml");
+        String token = new TokensFile(file).create("a", Rights.ALL, Tokens.NEVER);
+        AccessControl access = new AccessControl(file, null, vertx, clock);
+        Caller connected = access.caller(token);
+        assertTrue(connected.isKnown());
+
+        Files.writeString(file, text);
+        access.reload();
+
+        assertFalse(connected.isKnown());
+        assertFalse(access.caller(null).isKnown());
     }
 }

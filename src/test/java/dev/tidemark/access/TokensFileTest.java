@@ -206,4 +206,16 @@ class TokensFileTest {
     private static List<Tokens.Entry> parse(String file) {
         return Tokens.parse(file, reason -> {});
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"<<: *a, OWN", "OWN, <<: *a"})
+    void anEntrysOwnFieldsOutrankThoseThatItMerges(String fields) {
+        String own = "sha256: " + Tokens.hash("b") + ", admin: false, write: [b]";
+        String text = "a: &a {sha256: " + Tokens.hash("a") + ", admin: true, read: [x], write: ['']}\nb: {"
+                + fields.replace("OWN", own) + "}\n";
+        assertEquals(
+                new Tokens.Entry(
+                        "b", Tokens.hash("b"), new Rights(List.of("x"), List.of("b"), false, false), Tokens.NEVER),
+                parse(text).get(1));
+    }
 }

@@ -255,14 +255,30 @@ class DirectIT {
         assertEquals(List.of("p 0 " + seq, "p 0 " + (seq + 1)), appends(home));
     }
 
-    @Test
-    void anAppendStaysInDoubtIfOnlyTheSecondNodeRefusesIt() {
+    /** A node's refusal; without a status, the node breaks off. */
+    private static Answer refusal(int status, String stored) {
+        return status == 0
+                ? Answer.none()
+                : Answer.problem(status, "\"type\":\"urn:tidemark:problem:any\",\"stored\":\"" + stored + "\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, , 503, no, UNKNOWN",
+        "0, , 403, no, UNKNOWN",
+        "503, unknown, 503, no, UNKNOWN",
+        "503, no, 503, unknown, UNKNOWN",
+        "503, no, 0, , UNKNOWN",
+        "503, no, 403, no, NO"
+    })
+    void anAppendIsInDoubtIfEitherNodeMayHaveStoredIt(
+            int atOwner, String storedAtOwner, int atHome, String storedAtHome, TidemarkException.Stored outcome) {
         Producer producer = producerAtTheOwner();
-        owner.answer(request -> Answer.none());
-        home.answer(request -> Answer.problem(503, "\"stored\":\"no\""));
+        owner.answer(request -> refusal(atOwner, storedAtOwner));
+        home.answer(request -> refusal(atHome, storedAtHome));
         TidemarkException failure = assertThrows(TidemarkException.class, () -> producer.append(EVENT));
-        assertEquals(TidemarkException.Stored.UNKNOWN, failure.stored());
-        assertTrue(producer.inDoubt());
+        assertEquals(outcome, failure.stored());
+        assertEquals(outcome == TidemarkException.Stored.UNKNOWN, producer.inDoubt());
     }
 
     @Test

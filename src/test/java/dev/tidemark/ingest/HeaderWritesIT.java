@@ -71,6 +71,8 @@ class HeaderWritesIT {
                         work.resolve("tokens").toString(),
                         "TIDEMARK_AUTH_JWT_KEY",
                         work.resolve("key").toString(),
+                        "TIDEMARK_AUTH_JWT_MANAGE",
+                        "true",
                         "TIDEMARK_HTTP_ALLOWED_ORIGINS",
                         PAGE,
                         "TIDEMARK_LIMITS_EVENT_BYTES",
@@ -93,7 +95,7 @@ class HeaderWritesIT {
 
     private String jwt(JsonObject claims) throws Exception {
         Base64.Encoder base64 = Base64.getUrlEncoder().withoutPadding();
-        claims.put("tidemark", "read+write:sender").put("exp", 4_000_000_000L);
+        claims.put("tidemark", "read+write:sender manage:sender").put("exp", 4_000_000_000L);
         String text = base64.encodeToString("{\"alg\":\"EdDSA\"}".getBytes(UTF_8)) + "."
                 + base64.encodeToString(claims.encode().getBytes(UTF_8));
         Signature signature = Signature.getInstance("Ed25519");
@@ -352,7 +354,7 @@ class HeaderWritesIT {
         onEachRoute(400, "media type", "sender", "'text':'','content_type':'a/b;\\t{\\'tidemark-sender\\':\\'x\\'}'");
         expect(201, "", post(path + "?headers=tidemark-sender", JSON, "1", "tidemark-sender", "jwt:bob\tx"));
         expect(403, "admin", post(path, ENVELOPES, imported));
-        expect(207, "import", post("events", FramedPart.TYPE, part("sender", imported)));
+        expect(207, "events with ids are an import", post("events", FramedPart.TYPE, part("sender", imported)));
         onEachRoute(201, "", "sender", asked);
 
         token = jwt(new JsonObject());

@@ -93,6 +93,16 @@ class StreamIngestTest {
 
     private static AppendRequest request(
             @Nullable String type, @Nullable String coding, @Nullable String time, Buffer body, boolean archived) {
+        return request(type, coding, time, body, archived, Sender.UNNAMED);
+    }
+
+    private static AppendRequest request(
+            @Nullable String type,
+            @Nullable String coding,
+            @Nullable String time,
+            Buffer body,
+            boolean archived,
+            Sender sender) {
         BodyMemory.Share share = new BodyMemory(Long.MAX_VALUE / 2, Clock.system()).share(() -> {});
         return new AppendRequest(
                 QUAKES,
@@ -107,7 +117,7 @@ class StreamIngestTest {
                 "",
                 archived,
                 true,
-                Sender.UNNAMED,
+                sender,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,
                 LifeOptions.NONE);
@@ -248,6 +258,18 @@ class StreamIngestTest {
         keeper.deletedMeanwhile = true;
         keeper.autoCreate = false;
         assertEquals(Problem.Kind.NOT_FOUND, refusal(request(NDJSON, "3")).kind());
+    }
+
+    @Test
+    void aClientThatMayOnlyAppendDoesNotBringADeletedStreamBack() {
+        done(request(NDJSON, "1"));
+        keeper.deletedMeanwhile = true;
+
+        Problem problem = refusal(request(NDJSON, null, null, Buffer.buffer("2"), false, new Sender("jwt:eve", true)));
+
+        assertEquals(Problem.Kind.FORBIDDEN, problem.kind());
+        assertEquals("no", problem.fields().get("stored"));
+        assertEquals(List.of(), keeper.all());
     }
 
     @Test

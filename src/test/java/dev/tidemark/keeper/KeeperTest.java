@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KeeperTest {
     private final KeeperWorld world = new KeeperWorld(Map.of());
@@ -222,6 +224,34 @@ class KeeperTest {
         world.liveLog.accept();
         world.pass(2_000);
         assertTrue(world.liveStream().liveLogReachable());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void anAppendWhoseRefusalWasLostIsSentAgainWhicheverOthersAreStored(int refused) {
+        world.open();
+        world.liveLog.holdReplies(Command.APPEND);
+        List<Future<Appends.Appended>> inFlight = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            if (i == refused) {
+                world.liveLog.refuseNext(Command.APPEND, Kind.OUT_OF_MEMORY, 1);
+            }
+            inFlight.add(world.append(2));
+        }
+
+        world.liveLog.dropConnections();
+        world.pass(100);
+
+        assertEquals(
+                inFlight.stream()
+                        .flatMap(append -> succeeded(append).ids().stream())
+                        .sorted()
+                        .toList(),
+                world.liveLog.events(world.stream().stripe(0)).stream()
+                        .map(Event::id)
+                        .toList());
+        assertEquals(numbers(1, 6), world.live().stream().sorted().toList());
+        assertEquals(world.live(), world.memory());
     }
 
     /** An append of three is refused while one behind it is stored. */

@@ -39,6 +39,7 @@ import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,6 +81,9 @@ public final class KeeperWorld implements FoldCallbacks {
     private boolean alone;
     private @Nullable Promise<Void> heldReservation;
     private int sent;
+
+    /** True while the producers' requests can't be read from the archive. */
+    boolean hasUnreadableRequests;
 
     final MemoryPool pool = new MemoryPool();
 
@@ -159,7 +163,9 @@ public final class KeeperWorld implements FoldCallbacks {
 
             @Override
             public Future<List<StoredRequest>> requests(LiveStream live, int stripe) {
-                return Future.succeededFuture(archive.producers().getOrDefault(stripe, List.of()));
+                return hasUnreadableRequests
+                        ? Future.failedFuture(new IOException("the archive can't be read"))
+                        : Future.succeededFuture(archive.producers().getOrDefault(stripe, List.of()));
             }
         };
         keeper = new Keeper(

@@ -242,6 +242,25 @@ class ProducerAppendsTest {
         assertDuplicate(first, again);
     }
 
+    @Test
+    void theLiveLogAloneIsNoWholeHistory() {
+        Appends.Appended archived = fresh(append(0));
+        foldAndTrim(archived.highest());
+        fresh(append("other", 0, 1));
+        world.killAndRestart(0);
+        world.open();
+        world.hasUnreadableRequests = true;
+
+        Future<Appends.Appended> again = append(0);
+        world.pass(400);
+        assertFalse(again.isComplete());
+
+        world.hasUnreadableRequests = false;
+        world.pass(400);
+        assertDuplicate(archived, again);
+        assertEquals(numbers(1, 1), world.live());
+    }
+
     /** Opening and history took long, and then the reservation of ids has to be moved: still no reason to refuse. */
     @Test
     void theTimeThatTheHistoryTookIsNotHeldAgainstARequest() {

@@ -89,6 +89,21 @@ class ReplicasTest {
         assertEquals("Redis has 1 of 2 replicas, and " + Replicas.CUT_OFF, two.delay());
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, DONE", "false, WAITS"})
+    void eachLagNeedsAVoteOfItsOwn(boolean wasElected, Replicas.Verdict before) {
+        Replicas two = oneOfTwoLags();
+        two.voteUnlessAsked(() -> Future.succeededFuture(wasElected));
+        assertEquals(before, two.judge(1, 2));
+        two.counted(2, 2);
+        clock.advanceMs(100);
+
+        two.counted(1, 2);
+
+        assertEquals(Replicas.Verdict.WAITS, two.judge(1, 2));
+        assertEquals("Redis has 1 of 2 replicas, and the Sentinels haven't been heard yet", two.delay());
+    }
+
     @Test
     void aVoteThatBeganDuringAnEarlierLagDoesNotCount() {
         Replicas two = oneOfTwoLags();
