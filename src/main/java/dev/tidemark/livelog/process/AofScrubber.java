@@ -93,14 +93,20 @@ public final class AofScrubber {
         }
         // A Redis that has started anew has no last rewrite.
         if (info.contains("aof_last_bgrewrite_status:ok") && !info.contains("aof_last_rewrite_time_sec:-1")) {
-            scrubbed = scrubbing;
-            notBeforeNs = clock.monotonicNs() + pauseNs;
-            return redis.removeLeftovers();
+            return redis.removeLeftovers().andThen(removal -> ended(removal.succeeded()));
         }
         LOG.warn("Redis couldn't write its append-only file anew; deleted streams stay in there until it can");
-        failed = scrubbing;
-        scrubbing = scrubbed;
-        notBeforeNs = clock.monotonicNs() + Math.min(pauseNs, FIRST_PAUSE_MS_MAX * 1_000_000);
+        ended(/* succeeded= */ false);
         return Future.succeededFuture();
+    }
+
+    private void ended(boolean succeeded) {
+        if (succeeded) {
+            scrubbed = scrubbing;
+        } else {
+            failed = scrubbing;
+            scrubbing = scrubbed;
+        }
+        notBeforeNs = clock.monotonicNs() + (succeeded ? pauseNs : Math.min(pauseNs, FIRST_PAUSE_MS_MAX * 1_000_000));
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.FakeClock;
 import io.vertx.core.Future;
+import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ class AofScrubberTest implements AofScrubber.Redis {
     private boolean isRunning;
     private int rewrites;
     private int cleanUps;
+    private Future<?> cleanUp = Future.succeededFuture();
 
     @Override
     public Future<String> rewrite() {
@@ -35,7 +37,7 @@ class AofScrubberTest implements AofScrubber.Redis {
     @Override
     public Future<?> removeLeftovers() {
         cleanUps++;
-        return Future.succeededFuture();
+        return cleanUp;
     }
 
     private int rewritesIn(int seconds) {
@@ -114,5 +116,17 @@ class AofScrubberTest implements AofScrubber.Redis {
 
         assertEquals(1, rewritesIn(2));
         assertTrue(second.getAsBoolean());
+    }
+
+    @Test
+    void erasedEventsAreNotGoneWhileAKilledRewritesFileStays() {
+        cleanUp = Future.failedFuture(new IOException("permission denied"));
+        BooleanSupplier isGone = scrubbing.erased();
+        assertEquals(3, rewritesIn(14));
+        assertFalse(isGone.getAsBoolean());
+
+        cleanUp = Future.succeededFuture();
+        assertEquals(1, rewritesIn(60));
+        assertTrue(isGone.getAsBoolean());
     }
 }
