@@ -54,6 +54,7 @@ final class EdgeFixture implements AutoCloseable {
     final PausableClock clock = new PausableClock();
     final FakeReads reads = new FakeReads();
     final ScriptedGroups groups = new ScriptedGroups();
+    final ClientMemory clientMemory = ClientMemory.unlimited();
     final FakeIngest ingest = new FakeIngest(reads);
     private final List<Long> stallsMs = new CopyOnWriteArrayList<>();
     volatile List<Health.Check> checks = new ArrayList<>();
@@ -171,8 +172,8 @@ final class EdgeFixture implements AutoCloseable {
                 clock);
     }
 
-    private static ConnectionMemory memory() {
-        return new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, ClientMemory.unlimited(), Clock.system());
+    private ConnectionMemory memory() {
+        return new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, clientMemory, Clock.system());
     }
 
     static HttpOptions options(Limits limits, HttpOptions.Timeouts timeouts) {

@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -8,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
@@ -22,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -32,6 +36,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An edge that forwards to a second edge, or to a node that the test plays. */
 class ForwardingIT {
@@ -226,6 +232,50 @@ class ForwardingIT {
             assertTrue(edge.reads.pages.get() < 150, edge.reads.pages + " pages");
             assertTrue(client.answer().body().length() > 60_000_000);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFollowerThatWasSlowGetsEverythingAndThenEachLaterEvent(boolean isWebSocket) throws Exception {
+        byte[] backlog = new byte[16 << 20];
+        new Random(Seed.value()).nextBytes(backlog);
+        try (RawClient client = edge.raw()) {
+            NetSocket owner = playOwner(client, isWebSocket ? RawWebSocket.handshake(edge.port, SUBSCRIBE) : FOLLOW);
+            var unused = owner.write(
+                    isWebSocket
+                            ? "HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n"
+                            : "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n:\r\n");
+            assertEquals(isWebSocket ? 101 : 200, client.answer(false).status());
+            if (!isWebSocket) {
+                assertArrayEquals(new byte[] {':'}, readChunks(client, 1));
+            }
+
+            for (byte[] bytes : List.of(backlog, new byte[] {1}, new byte[] {2}, new byte[] {3})) {
+                unused = owner.write(isWebSocket ? Buffer.buffer(bytes) : chunk(bytes));
+                if (bytes.length == backlog.length) {
+                    Waiting.await("the node holds bytes back")
+                            .until(() -> edge.clientMemory.bytes(MemoryUse.RESPONSES) > 0);
+                }
+                assertArrayEquals(
+                        bytes, isWebSocket ? client.in.readNBytes(bytes.length) : readChunks(client, bytes.length));
+            }
+            Waiting.await().until(() -> edge.clientMemory.bytes(MemoryUse.RESPONSES) == 0);
+        }
+    }
+
+    private static Buffer chunk(byte[] bytes) {
+        return Buffer.buffer(Integer.toHexString(bytes.length) + "\r\n")
+                .appendBytes(bytes)
+                .appendString("\r\n");
+    }
+
+    private static byte[] readChunks(RawClient client, int bytes) throws IOException {
+        Buffer all = Buffer.buffer(bytes);
+        while (all.length() < bytes) {
+            all.appendBytes(client.in.readNBytes(Integer.parseInt(client.line(), 16)));
+            assertEquals("", client.line());
+        }
+        return all.getBytes();
     }
 
     @Test

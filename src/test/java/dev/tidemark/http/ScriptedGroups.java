@@ -3,6 +3,7 @@ package dev.tidemark.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.Groups;
@@ -12,6 +13,7 @@ import io.vertx.core.internal.ContextInternal;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -21,6 +23,8 @@ final class ScriptedGroups {
     record Call(String method, List<Object> arguments, Promise<Object> answer) {}
 
     private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
+    private final List<Call> made = new CopyOnWriteArrayList<>();
+    private volatile boolean isClosed;
 
     final Groups port = (Groups) Proxy.newProxyInstance(
             Groups.class.getClassLoader(), new Class<?>[] {Groups.class}, (proxy, method, arguments) -> {
@@ -29,6 +33,10 @@ final class ScriptedGroups {
                         List.of(arguments),
                         ContextInternal.current().promise());
                 calls.add(call);
+                made.add(call);
+                if (isClosed) {
+                    close();
+                }
                 return call.answer().future();
             });
 
@@ -42,5 +50,11 @@ final class ScriptedGroups {
         assertNotNull(call, "no call of " + method);
         assertEquals(method, call.method());
         return call;
+    }
+
+    /** Fails the open calls and all later ones, because an edge that stops waits for its calls. */
+    void close() {
+        isClosed = true;
+        made.forEach(call -> call.answer().tryFail(Problem.notFound("the test is over")));
     }
 }
