@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.access.AccessControl;
+import dev.tidemark.access.Rights;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
@@ -28,11 +29,13 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.stream.Streams;
+import dev.tidemark.support.EditedToken;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -43,6 +46,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -57,9 +61,11 @@ class RespEdgeIT {
 
     private final int port = TestJvms.freePort();
     private ClientMemory clientMemory = ClientMemory.unlimited();
+    private AccessControl access = new AccessControl(null, null, vertx, Clock.system());
+    private volatile Problem.Kind fault = Problem.Kind.UNAVAILABLE;
     private volatile boolean hasOtherMembers;
 
-    /** Number of the next reads that meet a passing fault. */
+    /** Number of the next reads that meet a fault. */
     private final AtomicInteger faults = new AtomicInteger();
 
     @AfterEach
@@ -111,7 +117,7 @@ class RespEdgeIT {
             case "list" -> List.of(stream);
             case "scan" -> {
                 if (faults.getAndDecrement() > 0) {
-                    yield Future.failedFuture(new Problem(Problem.Kind.UNAVAILABLE, "away"));
+                    yield Future.failedFuture(new Problem(fault, "away"));
                 }
                 PositionRange range = (PositionRange) arguments[1];
                 Iterator<ReadPage> pages = (hasOtherMembers ? pagesOfMembers(range) : List.of(page(range))).iterator();
@@ -138,7 +144,7 @@ class RespEdgeIT {
                         new ServerKeyspace(fake(Streams.class), fake(Reads.class)),
                         null,
                         new BodyMemory(0, clock),
-                        new AccessControl(null, null, vertx, clock),
+                        access,
                         new Connections(10, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
                         new ClientLimits(100, ClientLimits.NONE, new FilterLimit(FilterLimit.DEFAULT), clock),
                         new ScanCursors(0),
@@ -231,6 +237,41 @@ class RespEdgeIT {
             assertEquals("*-1\r\n", client.line("XREAD BLOCK 20 STREAMS orders 0"));
             faults.set(2);
             assertEquals(List.of(1, 2, 3), numbers(client.line("XREAD BLOCK 0 STREAMS orders 0")));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders 0", "absent orders 0 0"})
+    void aWaitingReadRetriesUntilAFaultHasPassed(String streams) throws Exception {
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
+            faults.set(5);
+            assertEquals(List.of(1, 2, 3), numbers(client.line("XREAD BLOCK 0 STREAMS " + streams)));
+        }
+    }
+
+    @Test
+    void aLastingFaultEndsAWaitingRead() throws Exception {
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
+            fault = Problem.Kind.BAD_REQUEST;
+            faults.set(1);
+            assertEquals("-ERR away\r\n", client.line("XREAD BLOCK 0 STREAMS orders 0"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders a b", "a orders b", "a b orders"})
+    void aWaitingReadGetsAStreamOnceItsTokenMayReadIt(String keys, @TempDir Path dir) throws Exception {
+        EditedToken token = new EditedToken(dir, new Rights(List.of("others"), List.of(), false, false));
+        access = token.access(vertx);
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR);
+                RespSocket observer = new RespSocket(port)) {
+            assertEquals("+OK\r\n+OK\r\n", client.ask("AUTH", token.text) + observer.ask("AUTH", token.text));
+            client.sendLines("XREAD BLOCK 0 STREAMS " + keys + " 0 0 0");
+            observer.awaitBlocked(1);
+
+            token.replacePrefix("others", "orders");
+
+            assertEquals(List.of(1, 2, 3), numbers(client.reply()));
         }
     }
 

@@ -6,13 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.archive.Sample;
 import dev.tidemark.event.ContentType;
-import dev.tidemark.event.Event;
 import dev.tidemark.event.Fields;
-import dev.tidemark.event.id.Position;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.http.FakeStream;
+import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -60,7 +62,7 @@ class SenderClaimsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7})
-    void eachFieldWithAClaimIsRenamed(int claims) {
+    void eachFieldWithAClaimIsRenamedAlsoInAnAdoptedStream(int claims) {
         List<byte[]> written = new ArrayList<>();
         List<String> expected = new ArrayList<>();
         for (int field = 0; field < 3; field++) {
@@ -69,12 +71,17 @@ class SenderClaimsTest {
             written.addAll(List.of("headers".getBytes(UTF_8), value.getBytes(UTF_8)));
             expected.addAll(List.of(isClaim ? "unverified-headers" : "headers", value));
         }
-        Position id = Sample.at(1, 0);
-        Event event = new Event(id, id, 1, Event.NO_TIME, false, ContentType.FIELDS, null, Fields.toJson(written));
-        assertEquals(
-                expected,
-                EventFields.of(Sample.chunk(List.of(event)), 0).stream()
-                        .map(word -> new String(word, UTF_8))
-                        .toList());
+        for (Generation generation : List.of(new Generation(1), Generation.adopted(new Random(Seed.value())))) {
+            Chunk chunk = new FakeStream("s", generation.number())
+                    .add(ContentType.FIELDS, Fields.toJson(written))
+                    .chunks
+                    .get(0);
+            assertEquals(
+                    expected,
+                    EventFields.of(chunk, 0).stream()
+                            .map(word -> new String(word, UTF_8))
+                            .toList(),
+                    generation.isAdopted() ? "adopted" : "written here");
+        }
     }
 }
