@@ -195,7 +195,8 @@ final class Runs {
                             "finished",
                             section("Finished streams", options -> new FinishedRun(options).run()),
                             "--streams finished ones: starts, and the bytes that deletions cause")
-                    .defaults("--streams 1000000 --payloads flights"),
+                    .defaults("--streams 1000000 --payloads flights")
+                    .trial("--streams 100"),
             new Run(
                             "passing",
                             section("Streams that come and go", options -> new PassingStreams(options).run()),
