@@ -218,4 +218,19 @@ class TokensFileTest {
                         "b", Tokens.hash("b"), new Rights(List.of("x"), List.of("b"), false, false), Tokens.NEVER),
                 parse(text).get(1));
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"x x a", "x a x", "a x x x"})
+    void revokingRemovesEachEntryOfTheName(String names) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String name : names.split(" ", -1)) {
+            text.append(name + ": {sha256: " + Tokens.hash(name + text.length()) + ", admin: true}\n");
+        }
+        Path file = Files.writeString(dir.resolve("tokens.yaml"), text);
+
+        assertTrue(new TokensFile(file).revoke("x"));
+
+        assertEquals(
+                text.toString().lines().filter(line -> line.startsWith("a:")).toList(), Files.readAllLines(file));
+    }
 }

@@ -5,17 +5,22 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.FakeServer;
+import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.support.Waiting;
 import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The warnings about failed sends that nobody looks at. */
 class FailureLogTest {
@@ -144,5 +149,33 @@ class FailureLogTest {
         } finally {
             logger.setFilter(null);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # producer and outcome of each failure | stored
+            a:NO b:NO c:NO                         | NO
+            a:UNKNOWN b:NO c:NO                    | UNKNOWN
+            a:NO b:UNKNOWN c:NO                    | UNKNOWN
+            a:NO b:NO c:UNKNOWN                    | UNKNOWN
+            a:NO a:UNKNOWN a:NO                    | UNKNOWN
+            a:NO a:UNKNOWN:seen b:UNKNOWN:seen     | NO
+            a:NO:seen a:UNKNOWN                    | UNKNOWN
+            """)
+    void aFlushReportsTheOutcomeOfAllUnseenFailures(String failures, Stored stored) {
+        Map<String, Producer> producers = new HashMap<>();
+        for (String failure : failures.split(" ", -1)) {
+            String[] words = failure.split(":", -1);
+            UnseenFailures.Watch watch = unseen.watch();
+            watch.failed(
+                    producers.computeIfAbsent(words[0], client::producer),
+                    DoubtTest.ofProxy(503).with(Stored.valueOf(words[1]), ""));
+            if (failure.endsWith(":seen")) {
+                watch.seen();
+            }
+        }
+        assertEquals(
+                stored,
+                assertThrows(TidemarkException.class, () -> unseen.raise(null)).stored());
     }
 }

@@ -3,6 +3,7 @@ package dev.tidemark.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.wire.NetworkRules;
 import java.net.http.HttpTimeoutException;
@@ -21,6 +22,7 @@ class RetryPolicyTest {
     private static final int BYTES = 300_000;
 
     private long nowNs;
+    private int interruptedAfterTries = -1;
     private final Time time = new Time() {
         @Override
         public long nowNs() {
@@ -28,7 +30,10 @@ class RetryPolicyTest {
         }
 
         @Override
-        public void sleepMs(long ms) {
+        public void sleepMs(long ms) throws InterruptedException {
+            if (limitsMs.size() == interruptedAfterTries) {
+                throw new InterruptedException();
+            }
             nowNs += ms * 1_000_000;
         }
     };
@@ -160,5 +165,16 @@ class RetryPolicyTest {
         assertThrows(
                 IllegalArgumentException.class,
                 () -> RetryPolicy.limit(Duration.ofDays(365).plusNanos(1)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"busy, NO", "timeout, UNKNOWN", "502, UNKNOWN", "408, UNKNOWN", "502 busy, UNKNOWN", "busy 502, UNKNOWN"
+    })
+    void anInterruptedPauseReportsTheOutcomeOfTheTriesSoFar(String tries, TidemarkException.Stored stored) {
+        interruptedAfterTries = tries.split(" ", -1).length;
+        var failure = assertThrows(
+                TidemarkException.class, () -> policy(RetryPolicy.Elastic.NONE).append(BYTES, false, failing(tries)));
+        assertTrue(Thread.interrupted());
+        assertEquals(List.of(TidemarkException.INTERRUPTED, stored), List.of(failure.type(), failure.stored()));
     }
 }

@@ -297,25 +297,13 @@ class GroupFaultsIT {
     })
     void aSocketWhoseTokenLosesTheRightEndsAndReleasesItsEvents(
             String token, String then, int status, @TempDir Path dir) throws Exception {
-        EditedToken edited = EditedToken.ofConsumer(dir);
-        edge.close();
-        edge = new EdgeFixture(
-                EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT),
-                64L << 20,
-                10,
-                false,
-                edited::access);
-        groups = edge.groups;
+        EditedToken edited = serveConsumer(dir);
         try (RawWebSocket socket = greeted("/v1/streams/orders/groups/g", "Authorization: Bearer " + edited.text)) {
             groups.next("take").answer().complete(taken(0, List.of()));
             expectEvent(0, socket);
             ScriptedGroups.Call take = groups.next("take");
 
-            if (token.equals("revoked")) {
-                edited.revoke();
-            } else {
-                edited.replacePrefix("orders", "others");
-            }
+            removeRight(edited, token);
             if (then.equals("an event")) {
                 take.answer().complete(taken(1, List.of()));
             } else if (then.equals("a message")) {
@@ -328,6 +316,49 @@ class GroupFaultsIT {
             Settle release = (Settle) groups.next("settle").arguments().get(1);
             assertEquals(Settle.Verb.RELEASE, release.verb());
             assertEquals(List.of(FakeStream.position(0)), release.ids());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"revoked, 0s, 401", "revoked, 30s, 401", "narrowed, 0s, 403", "narrowed, 30s, 403"})
+    void aTakeWhoseTokenLosesTheRightGetsNoEvents(String token, String wait, int status, @TempDir Path dir)
+            throws Exception {
+        EditedToken edited = serveConsumer(dir);
+        String body = "{\"consumer\":\"a\",\"wait\":\"" + wait + "\"}";
+        try (RawClient raw = edge.raw()) {
+            var unused = raw.send(EdgeFixture.head(
+                            "POST /v1/streams/orders/groups/g/take",
+                            "Authorization: Bearer " + edited.text,
+                            "Content-Length: " + body.length())
+                    + body);
+            ScriptedGroups.Call take = groups.next("take");
+
+            removeRight(edited, token);
+            take.answer().complete(taken(0, List.of()));
+
+            assertEquals(status, raw.answer().status());
+            expectWithdrawalOf(take);
+        }
+    }
+
+    private EditedToken serveConsumer(Path dir) {
+        EditedToken edited = EditedToken.ofConsumer(dir);
+        edge.close();
+        edge = new EdgeFixture(
+                EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT),
+                64L << 20,
+                10,
+                false,
+                edited::access);
+        groups = edge.groups;
+        return edited;
+    }
+
+    private static void removeRight(EditedToken edited, String how) throws IOException {
+        if (how.equals("revoked")) {
+            edited.revoke();
+        } else {
+            edited.replacePrefix("orders", "others");
         }
     }
 }

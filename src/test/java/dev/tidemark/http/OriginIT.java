@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,9 +8,16 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import dev.tidemark.access.Rights;
+import dev.tidemark.support.EditedToken;
+import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** Other web pages and names that lead here. */
@@ -249,5 +257,52 @@ class OriginIT {
     void anAddressOfIpv6CountsInEachSpelling() throws Exception {
         assertEquals(200, statusWithHost("1.1", "Host: [0:0:0:0:0:0:0:1]:8440"));
         assertEquals(403, statusWithHost("1.1", "Host: [::2]:8440"));
+    }
+
+    @Test
+    void aConnectionHasEachOfItsHostsChecked() throws Exception {
+        try (RawClient raw = edge.raw()) {
+            for (String host : List.of("evil.example", "evil.example", "localhost", "evil.example", "evil.example")) {
+                var answer = raw.send("GET /health/live HTTP/1.1\r\nHost: " + host + "\r\n\r\n")
+                        .answer();
+                assertEquals(host.equals("localhost") ? 200 : 403, answer.status(), host);
+            }
+        }
+    }
+
+    /** A browser adds a password that it remembers to the requests of any page. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # page                            | destination | with a password
+            Origin: http://localhost          | empty       | 200
+            Referer: http://localhost/        | image       | 200
+            Origin: https://app.example.org   | empty       | 401
+            Origin: https://app.example.org   | image       | 401
+            Referer: https://app.example.org/ | image       | 401
+            """)
+    void onlyOurOwnPagesMayShowATokenAsAPassword(String page, String destination, int status, @TempDir Path dir)
+            throws Exception {
+        EditedToken token = new EditedToken(dir, new Rights(List.of("s"), List.of(), false, false));
+        HttpOptions options = EdgeFixture.options(
+                EdgeFixture.SMALL,
+                HttpOptions.Timeouts.DEFAULT,
+                List.of(),
+                List.of("https://app.example.org"),
+                1 << 20);
+        try (EdgeFixture guarded = new EdgeFixture(options, 64L << 20, 10, false, token::access)) {
+            guarded.reads.stream("s").add("image/png", new byte[] {1});
+            String event = "/v1/streams/s/events/" + FakeStream.eventId(0);
+            String browser = page + "\r\nSec-Fetch-Dest: " + destination;
+            String password = Base64.getEncoder().encodeToString(("user:" + token.text).getBytes(UTF_8));
+
+            assertEquals(
+                    200,
+                    guarded.get(event, browser, "Authorization: Bearer " + token.text)
+                            .status());
+            assertEquals(
+                    status,
+                    guarded.get(event, browser, "Authorization: Basic " + password)
+                            .status());
+        }
     }
 }

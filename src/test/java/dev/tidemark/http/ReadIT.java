@@ -7,17 +7,20 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.access.Rights;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.View;
+import dev.tidemark.support.EditedToken;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -26,6 +29,9 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tails, ranges and single events over HTTP. */
 class ReadIT {
@@ -528,6 +534,36 @@ class ReadIT {
             raw.send("GET /v1/streams/s/tail HTTP/1.1\r\nHost: localhost\r\n\r\n");
             assertEquals(200, raw.answer().status());
             Waiting.await().untilAsserted(() -> assertTrue(raw.isClosedByServer()));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"revoked", "narrowed"})
+    void aLongRangeIsCutWhenItsTokenLosesTheRight(String how, @TempDir Path dir) throws Exception {
+        EditedToken token = new EditedToken(dir, new Rights(List.of("orders"), List.of(), false, false));
+        HttpOptions options = EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT);
+        try (EdgeFixture guarded = new EdgeFixture(options, 64L << 20, 10, false, token::access);
+                RawClient raw = guarded.raw()) {
+            // The sockets' buffers hold only a part of these events.
+            String[] payloads = new String[800];
+            Arrays.fill(payloads, "\"" + "z".repeat(60_000) + "\"");
+            guarded.reads.stream("orders").with(payloads);
+            raw.send(EdgeFixture.head(
+                    "GET /v1/streams/orders/events",
+                    NDJSON,
+                    "Authorization: Bearer " + token.text,
+                    "Connection: close"));
+            assertEquals(1_000, raw.in.readNBytes(1_000).length);
+
+            if (how.equals("revoked")) {
+                token.revoke();
+            } else {
+                token.replacePrefix("orders", "others");
+            }
+
+            String rest = new String(raw.in.readAllBytes(), StandardCharsets.UTF_8);
+            assertFalse(rest.contains(FakeStream.eventId(payloads.length - 1)));
+            assertFalse(rest.contains("\"type\":\"end\"") || rest.endsWith("\r\n0\r\n\r\n"));
         }
     }
 }

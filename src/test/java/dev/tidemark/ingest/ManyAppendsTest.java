@@ -2,6 +2,7 @@ package dev.tidemark.ingest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,6 +26,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The course of a request for many streams, with parts that end when the test wants. */
 class ManyAppendsTest {
@@ -62,6 +65,20 @@ class ManyAppendsTest {
             } catch (Exception e) {
                 return Future.failedFuture(e);
             }
+        }
+    };
+    private final Deque<Runnable> timers = new ArrayDeque<>();
+    private final EventLoop loop = new EventLoop() {
+        @Override
+        public void post(Runnable task) {
+            timers.add(task);
+        }
+
+        @Override
+        public Runnable schedule(long delayMs, Runnable task) {
+            nowNs += delayMs * 1_000_000;
+            post(task);
+            return () -> timers.remove(task);
         }
     };
     private final ManyAppends appends =
@@ -120,20 +137,6 @@ class ManyAppendsTest {
 
     @Test
     void aSharedPartThatStandsStillIsLeftBehindAndKeepsItsMemory() {
-        Deque<Runnable> timers = new ArrayDeque<>();
-        EventLoop loop = new EventLoop() {
-            @Override
-            public void post(Runnable task) {
-                timers.add(task);
-            }
-
-            @Override
-            public Runnable schedule(long delayMs, Runnable task) {
-                nowNs += delayMs * 1_000_000;
-                post(task);
-                return () -> timers.remove(task);
-            }
-        };
         String part = "{\"stream\":\"%s\",\"producer\":\"p\",\"epoch\":0,\"seq\":3,\"bytes\":1}\n1\n";
         Future<List<PartOutcome>> all = appends.appendShared(
                 request(FramedPart.TYPE, ProducerHeaders.NONE, part.formatted("a") + part.formatted("b")), loop, 500);
@@ -236,5 +239,24 @@ class ManyAppendsTest {
         memory = new BodyMemory(body.length(), clock);
         assertFalse(append(PRODUCER, body).isComplete());
         assertEquals(1, parts.size());
+    }
+
+    /** A client couldn't safely repeat a part that has no producer. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aSharedPartWithoutAProducerIsNeverLeftBehind(int plain) {
+        String body = IntStream.range(0, 3)
+                .mapToObj(i -> "{\"stream\":\"s%d\",%s\"bytes\":1}\n1\n"
+                        .formatted(i, i == plain ? "" : "\"producer\":\"p\",\"epoch\":0,\"seq\":3,"))
+                .collect(Collectors.joining());
+        Future<List<PartOutcome>> all =
+                appends.appendShared(request(FramedPart.TYPE, ProducerHeaders.NONE, body), loop, 500);
+        IntStream.range(0, 3).filter(i -> i != plain).forEach(i -> ends.get(i).fail(FINISHED));
+        for (int i = 0; i < 100 && !timers.isEmpty(); i++) {
+            timers.remove().run();
+        }
+        assertFalse(all.isComplete());
+        ends.get(plain).complete();
+        assertInstanceOf(PartOutcome.Stored.class, all.result().get(plain));
     }
 }

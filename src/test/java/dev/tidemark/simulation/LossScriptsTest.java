@@ -1,5 +1,6 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
@@ -258,6 +259,27 @@ class LossScriptsTest {
             s.killAndStart();
             s.archive("s", "three");
             assertEquals(gaps, s.read("s").gaps());
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void aLostEntryThatOnlyTheOwnersDiskHasIsAGapAfterAnyNumberOfReconnects(int reconnects) throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
+            s.archive("s", "one");
+            s.world.failingRequestsPercent = 100;
+            Position lost = s.append("s", "lost");
+            s.world.redis.removeByOthers(s.kept("s").stripe(0), lost);
+            s.world.redis.dropConnections();
+            s.run(3_000);
+            for (int i = 0; i < reconnects; i++) {
+                s.world.redis.dropConnections();
+                s.run(1_000);
+            }
+            s.kill();
+            s.world.failingRequestsPercent = 0;
+            s.start();
+            s.assertLacks("s", lost, "one");
         });
     }
 }

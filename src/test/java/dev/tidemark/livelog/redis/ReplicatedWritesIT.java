@@ -5,6 +5,7 @@ import static dev.tidemark.livelog.LiveLogContract.events;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
@@ -19,6 +20,8 @@ import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.redis.client.Redis;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -102,5 +105,30 @@ class ReplicatedWritesIT {
     /** Has the last command of each connection. */
     private String clients() {
         return primary.ask("CLIENT", "LIST").toString();
+    }
+
+    @Test
+    void aReplicaIsListedWithTheOffsetThatItHasConfirmed() throws Exception {
+        connectAndFreeze(true);
+        Vertx vertx = Vertx.vertx();
+        try {
+            Redis client = Redis.createClient(vertx, "redis://127.0.0.1:" + primary.port());
+            ReplicaCommands commands = new ReplicaCommands(client::send, 10_000);
+            long before = confirmedOffset();
+            List<Replicas.Connected> listed = await(commands.connected());
+
+            assertEquals(
+                    List.of("127.0.0.1:" + replica.port()),
+                    listed.stream().map(Replicas.Connected::address).toList());
+            long offset = listed.get(0).offset();
+            assertTrue(before <= offset && offset <= confirmedOffset(), offset + " after " + before);
+        } finally {
+            await(vertx.close());
+        }
+    }
+
+    private long confirmedOffset() {
+        return Long.parseLong(
+                primary.ask("INFO", "replication").toString().replaceFirst("(?s).*,offset=(\\d+).*", "$1"));
     }
 }
