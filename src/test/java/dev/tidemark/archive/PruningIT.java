@@ -18,6 +18,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Overtaken;
 import java.io.IOException;
@@ -32,6 +33,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pruned files never look lost, and lost ones never pruned: after a kill between any two steps, and for those who read meanwhile. */
 class PruningIT {
@@ -202,5 +205,49 @@ class PruningIT {
                 return isOvertaken;
             }
         });
+    }
+
+    /** The first day's file ends with the record of a loss that reaches into the second day. */
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "void", "producers"})
+    void aLossStaysAsLongAsTheEventsAfterIt(String afterRecord) {
+        StreamArchive archive = files.open(dir);
+        Event old = ArchiveContract.marked(1, 1, "p", 0);
+        ArchiveContract.fold(archive, List.of(old));
+        Gap loss = new Gap(old.id(), at(DAY_MS + 5, 0), Gap.Reason.LOST);
+        archive.appendMissing(0, new OrdinalRange(2, 3), true, loss.from(), loss.to());
+        if (afterRecord.equals("void")) {
+            archive.appendMissing(0, new OrdinalRange(4, 4), false, loss.from(), loss.to());
+        } else if (afterRecord.equals("producers")) {
+            archive.appendProducers(Map.of(0, ArchiveContract.requests(old)));
+        }
+        int next = afterRecord.equals("void") ? 5 : 4;
+        ArchiveContract.fold(archive, Sample.run(DAY_MS + 10, next, EACH));
+        ArchiveContract.fold(archive, Sample.run(2 * DAY_MS, next + EACH, EACH));
+
+        archive.prune(at(DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
+        assertEquals(List.of(loss), readAll(archive).gaps());
+
+        archive.prune(at(2 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
+        assertEquals(EACH, archive.events());
+        assertEquals(List.of(), readAll(archive).gaps());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, DAYS - 1})
+    void aFileThatVanishesDuringACheckDoesNotPassForPruned(int day) throws IOException {
+        files.days(dir, DAYS, EACH);
+        StreamArchive archive = files.open(dir);
+        archive.prune(at(2 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
+        archive.close();
+        Path file = ArchiveFiles.file(dir, day);
+
+        try (ArchiveCheck check = ArchiveCheck.of(dir, StreamArchiveIT.RECORD)) {
+            assertFalse(check.next().end());
+            Files.delete(file);
+
+            List<Finding> damage = damage(check);
+            assertTrue(damage.stream().anyMatch(finding -> finding.what().contains("can't be read")), damage::toString);
+        }
     }
 }

@@ -4,6 +4,9 @@ import dev.tidemark.runtime.Clock;
 
 /** A clock that a test moves by hand. */
 public final class FakeClock implements Clock {
+    /** Why the time can't be true; empty if it can. */
+    public String trouble = "";
+
     private long wallMs;
     private long monotonicNs;
 
@@ -24,6 +27,11 @@ public final class FakeClock implements Clock {
     @Override
     public long monotonicNs() {
         return monotonicNs;
+    }
+
+    @Override
+    public String trouble() {
+        return trouble;
     }
 
     /** Time passes on both. */

@@ -335,4 +335,22 @@ class KeptInTierTest {
             assertTrue(tierHas(s, "<<s3>>"));
         });
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "b", "c"})
+    void oneReadableRecordShowsThatATierIsAnotherServers(String readable) throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS, s -> {
+            List.of("a", "b", "c").forEach(name -> s.append(name, "1"));
+            s.stop();
+            startOnceWithoutTier(s);
+            s.world.bucket.replaceAll(
+                    (name, content) -> name.matches("s/[abc]/.*/stream/.*") && !name.startsWith("s/" + readable)
+                            ? new byte[] {'?'}
+                            : content);
+
+            String refusal = s.site.tryStart();
+
+            assertTrue(refusal.contains("another server's streams"), refusal);
+        });
+    }
 }

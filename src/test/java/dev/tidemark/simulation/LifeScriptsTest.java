@@ -151,4 +151,22 @@ class LifeScriptsTest {
             assertFalse(s.has("s"));
         });
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {ShardScene.FOLDERS, YOUNG})
+    void aPauseOfTheProcessPutsOffTheFinish(String settings) throws Exception {
+        play(SERVER, settings, s -> {
+            s.create("s", Map.of("finish_after_idle", "30s"));
+            s.append("s", "one");
+            s.run(5_000);
+            s.site.owner.machine.pause();
+            s.world.time.run(15_000);
+            s.site.owner.machine.wake();
+
+            s.run(25_000);
+            assertNull(s.kept("s").finish());
+            s.run(15_000);
+            assertNotNull(s.kept("s").finish());
+        });
+    }
 }

@@ -184,10 +184,12 @@ class LossScriptsTest {
         });
     }
 
-    @Test
-    void aStopWithAnEventInAWindowLeavesNoMark() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"1, a", "3, a", "3, b", "3, c"})
+    void aStopWithAnEventInAWindowLeavesNoMark(int stripes, String connection) throws Exception {
         play(SERVER_WITH_TIER, FOLDERS, s -> {
-            s.create("s", Map.of("acceptance_window", "10m"));
+            s.create("s", Map.of("acceptance_window", "10m", "stripes", stripes));
+            s.connection = connection;
             Position lost = s.append("s", "lost");
             s.stop();
             assertFalse(s.objects("owner/0").lastKey().endsWith("stopped"));

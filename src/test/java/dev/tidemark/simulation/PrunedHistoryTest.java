@@ -308,4 +308,51 @@ class PrunedHistoryTest {
             s.assertWhole("s", left);
         });
     }
+
+    /** A file of two events is lost with Redis. The bound lies between the two, or after them. */
+    @ParameterizedTest
+    @ValueSource(ints = {5, 6})
+    void aRequestToEraseLostEventsIsRecorded(int erased) throws Exception {
+        play(SERVER, FOLDERS + QUICK, s -> {
+            s.create("s", Map.of("archive_max_age", "15d", "live_max_age", "1s"));
+            List<Position> ids = days(s, 3);
+            s.stop();
+            Files.delete(PastDays.rollFiles(s.directory(), "s").get(2));
+            s.emptyRedis();
+            s.start();
+            ids.add(append(s, 6));
+            s.fold("s");
+            assertTrue(History.liesIn(s.read("s").gaps(), ids.get(4)));
+
+            s.call(backend ->
+                    backend.erasures().before(NAME, EventId.of(ids.get(erased)).toString()));
+
+            s.killAndStart();
+            Position requested = s.kept("s").erasure().aged().requested();
+            assertEquals(
+                    ids.subList(erased, ids.size()),
+                    ids.stream().filter(requested::isBefore).toList());
+        });
+    }
+
+    /** All days lie in one long file, which can't be pruned. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLateLimitOfAgeHoldsAlsoIfItsFirstErasureFails(boolean fails) throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.create("s", Map.of());
+            List<Position> ids = days(s, 8);
+
+            s.create("s", Map.of("archive_max_age", "4d"));
+            s.site.trouble(60_000);
+            s.world.failingForcesPercent = fails ? 100 : 0;
+            run(s, 20_000);
+            s.world.failingForcesPercent = 0;
+            run(s, 20_000);
+
+            assertEquals(ids.get(7), s.kept("s").erasure().through());
+            assertEquals(
+                    ids.subList(8, ids.size()), List.copyOf(s.read("s").byId().keySet()));
+        });
+    }
 }

@@ -98,9 +98,17 @@ class ReplicaScriptsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 1, false", "1, 2, false", "0, 1, false", "1, 2, true", "0, 1, true"})
-    void withTwoPrimariesEachEventIsReadOrLiesInAGap(int wanted, int connected, boolean leftBeforeADrain)
-            throws Exception {
+    @CsvSource({
+        "1, 1, false, false",
+        "1, 2, false, false",
+        "0, 1, false, false",
+        "1, 2, true, false",
+        "0, 1, true, false",
+        "1, 1, false, true",
+        "0, 1, false, true"
+    })
+    void withTwoPrimariesEachEventIsReadOrLiesInAGap(
+            int wanted, int connected, boolean leftBeforeADrain, boolean claimsTwice) throws Exception {
         play(CLUSTER, FOLDERS + " redis.replicas=" + wanted, s -> {
             s.world.redis.replicas = connected;
             begin(s);
@@ -118,6 +126,7 @@ class ReplicaScriptsTest {
             old.machine.usePrimary(List.of(cutOff));
             promote(s, leftBeforeADrain ? replica : s.world.saveRedis());
             s.world.refusedWrites = "put s/.*seg";
+            s.world.unansweredOnce = claimsTwice ? "put owner/0.*" : "";
             List<Position> onOld = new ArrayList<>();
             for (long endMs = s.world.time.elapsedMs() + 15_000; s.world.time.elapsedMs() < endMs; ) {
                 if (append(s, old).succeeded()) {
@@ -129,6 +138,7 @@ class ReplicaScriptsTest {
                 s.world.time.run(100);
             }
             assertFalse(onOld.isEmpty());
+            assertEquals("", s.world.unansweredOnce);
             assertNull(old.serving(0));
             s.site.via = old;
             JsonObject status = new Operator(s.world, s.site, s.model).status();

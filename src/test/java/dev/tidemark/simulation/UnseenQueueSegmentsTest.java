@@ -359,4 +359,63 @@ class UnseenQueueSegmentsTest {
             assertGone(s, unlisted);
         });
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aDamagedSegmentStaysBesideAnIntactOne(int damaged) throws Exception {
+        play(CLUSTER, SETTINGS, s -> {
+            upload(s, "known", "1");
+            Map<String, byte[]> unlisted = hide(s, same -> {
+                upload(s, "lost", "1");
+                upload(s, "lost", "2");
+            });
+            move(s);
+            String name = List.copyOf(unlisted.keySet()).get(damaged * (unlisted.size() - 1));
+            assertTrue(unlisted.size() > 1);
+            unlisted.get(name)[unlisted.get(name).length - 20] ^= 1;
+
+            s.world.bucket.putAll(unlisted);
+            s.run(SETTLED_MS);
+
+            assertTrue(s.world.bucket.containsKey(name));
+            assertNamed(s);
+        });
+    }
+
+    /** Each group of lost streams fills a block. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aDeletedStreamLeavesEachBlockOfASegmentThatStays(int block) throws Exception {
+        play(SERVER_WITH_TIER, SETTINGS + " archive.young_bytes=256KiB", s -> {
+            upload(s, "known", "<<k1>>");
+            Map<String, byte[]> older = new TreeMap<>(s.objects(QUEUE));
+            Map<String, byte[]> unlisted = hide(s, same -> {
+                s.world.refusedWrites = "put .*seg";
+                for (int i = 0; i < 3; i++) {
+                    if (i == block) {
+                        s.archive("known", "<<k2>>");
+                    }
+                    for (int part = 0; part < 24; part++) {
+                        s.archive(
+                                "lost" + i + part,
+                                "<<l" + i + ">>"
+                                        + s.world.random.longs(1_400).boxed().toList());
+                    }
+                }
+                s.world.refusedWrites = "";
+                s.run(60_000);
+            });
+            s.objects(QUEUE).clear();
+            s.world.bucket.putAll(older);
+            move(s);
+            s.world.bucket.putAll(unlisted);
+            assertTrue(tierHas(s, "<<k2>>"));
+
+            s.delete("known");
+            s.run(120_000);
+
+            assertFalse(tierHas(s, "<<k1>>") || tierHas(s, "<<k2>>"));
+            assertTrue(tierHas(s, "<<l0>>") && tierHas(s, "<<l1>>") && tierHas(s, "<<l2>>"));
+        });
+    }
 }

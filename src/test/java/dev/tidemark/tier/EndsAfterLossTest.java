@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class EndsAfterLossTest {
     private final MemoryStore store = new MemoryStore();
@@ -120,5 +122,24 @@ class EndsAfterLossTest {
             String cut = text.substring(0, random.nextInt(text.length() - 1));
             assertEquals(EndsAfterLoss.NONE, EndsAfterLoss.parse(4, cut), "seed " + seed);
         }
+    }
+
+    /** A sweep replaces a segment by a copy with a stamp in its name. */
+    @ParameterizedTest
+    @CsvSource({"0, 0", "0, 7", "7, 7", "7, 8"})
+    void aSegmentStaysLateAfterASweepAndAfterItsStreamHasPassedIt(long stamp, long laterStamp) {
+        TierListing listing = new TierListing(List.of(stamped(10, 1, 0), stamped(30, 2, 0)), true);
+
+        EndsAfterLoss ends =
+                EndsAfterLoss.parse(3, EndsAfterLoss.format(listing, true, List.of(stamped(20, 1, stamp))));
+
+        assertTrue(ends.isLate(stamped(20, 1, laterStamp)));
+        assertFalse(ends.isLate(stamped(10, 1, laterStamp)));
+        assertFalse(ends.isLate(stamped(20, 2, laterStamp)));
+    }
+
+    private static ObjectStore.Stored stamped(long throughMs, long epoch, long stamp) {
+        var range = new StreamObjects.Range(Position.ZERO, new Position(throughMs, 0), epoch, stamp);
+        return new ObjectStore.Stored(new StreamObjects("s/a/1/").segment(range), 1);
     }
 }

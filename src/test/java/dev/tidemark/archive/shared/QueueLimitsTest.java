@@ -7,16 +7,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.QueueCopy;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.data.DiskReserve;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.shared.QueueScene.Device;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.support.Waiting;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -328,5 +331,26 @@ class QueueLimitsTest {
         files.usableBytes = DiskReserve.CHANGE_BYTES - 1;
         scene.compact();
         checkAfterRestart();
+    }
+
+    /** An archive can't begin with a file whose first waypoint is unreadable, so the file before it stays. */
+    @Test
+    void aSweepWaitsForAFileThatACompactionCouldNotRemove() throws IOException {
+        begin(2, MIB, MIB);
+        scene.foldAll(5);
+        QueueUpkeep upkeep = scene.queue.upkeep();
+        upkeep.sweep();
+        scene.tend(ROOMY);
+        upkeep.completeIndex();
+        List<Path> all = QueueOnDisk.rollFiles(files.entries().path());
+        Path old = all.get(0);
+        ArchiveFiles.flip(all.get(all.size() - 1), RollFileHeader.FIRST_EXCERPT_AT + 12);
+
+        for (int step = 0; !upkeep.isSwept(); step++) {
+            assertTrue(step < 100, "the sweep doesn't end");
+            scene.tend(ROOMY);
+        }
+
+        assertFalse(Files.exists(old));
     }
 }

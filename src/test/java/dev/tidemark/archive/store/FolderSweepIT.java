@@ -415,4 +415,20 @@ class FolderSweepIT {
 
         assertEquals("damaged files aren't rewritten: " + file.getFileName(), sweep());
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4, 5, 6})
+    void aDamagedEventLeavesAFileThatWasPutAside(int ordinal) throws IOException {
+        Stream.of(0, 1, 2).forEach(day -> fold(day, 3, 8));
+        Path aside = putAside(1);
+        ArchiveFiles.flip(
+                aside, ArchiveFiles.find(aside, text(ordinal)) + text(ordinal).length() + 1);
+        erase(ordinal);
+
+        assertEquals("", sweep());
+
+        assertSwept();
+        String left = Files.readString(aside, ISO_8859_1);
+        Stream.of(4, 5, 6).forEach(one -> assertEquals(one != ordinal, left.contains(text(one))));
+    }
 }

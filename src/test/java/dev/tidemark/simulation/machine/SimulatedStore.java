@@ -53,6 +53,10 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
         world.onWrite.accept(request);
         // The ids of data directories aren't drawn from the seed.
         world.trace("  tier " + request.replaceAll("[0-9a-f]{32}|\\w{8}(-\\w{4}){4}\\w{8}", "ID"));
+        if (request.matches(world.unansweredOnce)) {
+            world.unansweredOnce = "";
+            throw new IOException("the tier doesn't respond to " + request);
+        }
         reach();
     }
 

@@ -63,6 +63,10 @@ public final class World {
     public long hangsOnceMs;
     /** A pattern for writes to the bucket that fail, such as {@code put s/.*seg}. */
     public String refusedWrites = "";
+
+    /** The next write of the tier that matches this takes effect, but its response is lost. */
+    public String unansweredOnce = "";
+
     /** The same for the names of objects that are read. */
     public String refusedReads = "";
 

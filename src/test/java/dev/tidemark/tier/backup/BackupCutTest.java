@@ -56,4 +56,23 @@ class BackupCutTest {
         store.objects.put(third, new byte[1]);
         assertNull(BackupCut.newest(store, STREAM), "an older cut doesn't stand in for a damaged one");
     }
+
+    @Test
+    void aMemberThatChangesAtTheSameCutIsStored() throws IOException {
+        BackupCut.Member lossy = cut(1).members().get(1);
+        BackupCut.Member whole = new BackupCut.Member(lossy.last(), List.of());
+        BackupCut.Member empty = new BackupCut.Member(Position.ZERO, List.of());
+        String listed = "";
+
+        for (var members : List.of(
+                List.of(whole, whole),
+                List.of(whole, lossy),
+                List.of(lossy, lossy),
+                List.of(whole, empty),
+                List.of(whole, whole))) {
+            BackupCut cut = new BackupCut(cut(1).through(), members);
+            listed = cut.store(store, STREAM, listed);
+            assertEquals(cut, BackupCut.newest(store, STREAM));
+        }
+    }
 }

@@ -28,6 +28,8 @@ class SegmentRetentionTest {
     private static final long DAY_MS = 86_400_000;
     private static final long FIRST_MS = 20_500 * DAY_MS + DAY_MS / 2;
 
+    private final FakeClock clock = new FakeClock(day(10).ms());
+
     private static Position day(int number) {
         return number < 0 ? Position.ZERO : new Position(FIRST_MS + number * DAY_MS, 0);
     }
@@ -45,7 +47,7 @@ class SegmentRetentionTest {
                 null);
     }
 
-    private static int expired(
+    private int expired(
             StreamName name,
             Map<Setting, Object> limits,
             TierIndex.Copied copy,
@@ -63,8 +65,7 @@ class SegmentRetentionTest {
                 day(prunable),
                 day(erased),
                 TierUpload.Spare.NONE);
-        return new SegmentRetention(new MemoryStore(), new FakeClock(day(10).ms()))
-                .expired(source, copy, day(localBegin), Position.ZERO);
+        return new SegmentRetention(new MemoryStore(), clock).expired(source, copy, day(localBegin), Position.ZERO);
     }
 
     @ParameterizedTest
@@ -155,5 +156,15 @@ class SegmentRetentionTest {
                         9,
                         -1,
                         -1));
+    }
+
+    @Test
+    void nothingIsRemovedWhileTheClockCannotBeTrusted() {
+        Map<Setting, Object> limits = Map.of(Setting.ARCHIVE_MAX_AGE, 5 * DAY_MS);
+        TierIndex.Copied copy = segments(SegmentRetentionTest::day);
+        assertEquals(5, expired(new StreamName("s"), limits, copy, 9, 9, -1, -1));
+
+        clock.trouble = "the clock has jumped";
+        assertEquals(0, expired(new StreamName("s"), limits, copy, 9, 9, -1, -1));
     }
 }
