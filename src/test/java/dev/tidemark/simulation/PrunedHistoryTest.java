@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -344,10 +346,17 @@ class PrunedHistoryTest {
             List<Position> ids = days(s, 8);
 
             s.create("s", Map.of("archive_max_age", "4d"));
-            s.site.trouble(60_000);
-            s.world.failingForcesPercent = fails ? 100 : 0;
+            // A directory has the name of the record's temporary file.
+            Path obstacle = Archive.folderOf(
+                            s.site.data.resolve("archive"), s.kept("s").id())
+                    .resolve(StreamRecords.FILE + ".tmp");
+            if (fails) {
+                Files.createDirectories(obstacle.resolve("content"));
+            }
             run(s, 20_000);
-            s.world.failingForcesPercent = 0;
+            assertEquals(fails, s.kept("s").erasure().through().equals(Position.ZERO));
+            Files.deleteIfExists(obstacle.resolve("content"));
+            Files.deleteIfExists(obstacle);
             run(s, 20_000);
 
             assertEquals(ids.get(7), s.kept("s").erasure().through());

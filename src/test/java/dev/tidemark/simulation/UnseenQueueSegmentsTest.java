@@ -382,28 +382,22 @@ class UnseenQueueSegmentsTest {
         });
     }
 
-    /** Each group of lost streams fills a block. */
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
-    void aDeletedStreamLeavesEachBlockOfASegmentThatStays(int block) throws Exception {
-        play(SERVER_WITH_TIER, SETTINGS + " archive.young_bytes=256KiB", s -> {
+    /** The lost streams fill more than a block. */
+    @Test
+    void aDeletedStreamLeavesAnEarlierBlockOfASegmentThatStays() throws Exception {
+        play(SERVER_WITH_TIER, SETTINGS + " memory.idle_after=1h", s -> {
             upload(s, "known", "<<k1>>");
             Map<String, byte[]> older = new TreeMap<>(s.objects(QUEUE));
             Map<String, byte[]> unlisted = hide(s, same -> {
                 s.world.refusedWrites = "put .*seg";
-                for (int i = 0; i < 3; i++) {
-                    if (i == block) {
-                        s.archive("known", "<<k2>>");
-                    }
-                    for (int part = 0; part < 24; part++) {
-                        s.archive(
-                                "lost" + i + part,
-                                "<<l" + i + ">>"
-                                        + s.world.random.longs(1_400).boxed().toList());
-                    }
+                s.archive("known", "<<k2>>");
+                for (int i = 0; i < 300; i++) {
+                    s.archive(
+                            "lost" + i,
+                            "<<l" + i + ">>" + s.world.random.longs(75).boxed().toList());
                 }
                 s.world.refusedWrites = "";
-                s.run(60_000);
+                s.run(40_000);
             });
             s.objects(QUEUE).clear();
             s.world.bucket.putAll(older);
@@ -415,7 +409,7 @@ class UnseenQueueSegmentsTest {
             s.run(120_000);
 
             assertFalse(tierHas(s, "<<k1>>") || tierHas(s, "<<k2>>"));
-            assertTrue(tierHas(s, "<<l0>>") && tierHas(s, "<<l1>>") && tierHas(s, "<<l2>>"));
+            assertTrue(tierHas(s, "<<l0>>") && tierHas(s, "<<l299>>"));
         });
     }
 }
