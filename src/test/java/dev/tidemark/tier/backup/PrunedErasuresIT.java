@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A request to erase events holds in a restore, also if retention had pruned them before. */
 class PrunedErasuresIT {
     private static final String BLANK = "{\"erased\":true}";
+    /** A file for each day. In a long file, a lowered age limit would also erase; {@link AgedEventsIT} tests that. */
+    private static final String DAILY = "none";
 
     private final PastDays days = new PastDays(10, 40);
     private CopyScene scene;
@@ -49,7 +51,11 @@ class PrunedErasuresIT {
 
     private static void prune(ServerProcess server, String setting, String value) {
         set(server, setting, value);
-        Waiting.await().until(() -> Read.of(server, "s").ids().size() < 700);
+        int eventsMax = setting.equals("archive_max_age") ? 300 : 699;
+        Waiting.await()
+                .until(
+                        () -> Read.of(server, "s"),
+                        read -> read.isComplete() && read.ids().size() <= eventsMax);
     }
 
     /** Erases the first 100 events, and one more. None of them is there. */
@@ -69,10 +75,14 @@ class PrunedErasuresIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"archive_max_age, 300d, 30d, --no-age-limits", "archive_max_bytes, 1MiB, 150KiB, --no-size-limits"})
-    void prunedEventsStayErased(String setting, String wide, String narrow, String option) throws IOException {
+    @CsvSource({
+        "archive_max_age, 300d, 30d, --no-age-limits, " + DAILY,
+        "archive_max_bytes, 1MiB, 150KiB, --no-size-limits, 64KiB"
+    })
+    void prunedEventsStayErased(String setting, String wide, String narrow, String option, String fileBytes)
+            throws IOException {
         List<String> ids;
-        try (ServerProcess server = scene.start()) {
+        try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", fileBytes)) {
             set(server, setting, wide);
             ids = days.archive(server.api(), "s", 120, 0);
             scene.backUp(server).succeeded();
@@ -81,7 +91,7 @@ class PrunedErasuresIT {
             server.terminate();
         }
         for (boolean isRaised : new boolean[] {false, true}) {
-            try (ServerProcess server = scene.start()) {
+            try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", fileBytes)) {
                 set(server, setting, isRaised ? wide : narrow);
                 scene.backUp(server).succeeded();
             }
@@ -120,6 +130,7 @@ class PrunedErasuresIT {
         try (S3Server s3 = S3Server.start();
                 LocalCluster cluster = LocalCluster.of(scene.dir(), 1)
                         .with(S3Server.LOGIN)
+                        .with(Map.of("TIDEMARK_ARCHIVE_FILE_BYTES", DAILY))
                         .with(Map.of("TIDEMARK_TIER_URL", s3.url("erasures"), "TIDEMARK_TIER_MAX_LAG", "1s"))) {
             ServerProcess first = cluster.start(1).get(0);
             set(first, "archive_max_age", "300d");
@@ -141,7 +152,7 @@ class PrunedErasuresIT {
 
     @Test
     void theCommandAndTheLogReportTheRequests() throws IOException {
-        try (ServerProcess server = scene.start()) {
+        try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", DAILY)) {
             set(server, "archive_max_age", "300d");
             List<String> ids = days.archive(server.api(), "s", 120, 0);
             prune(server, "archive_max_age", "30d");
