@@ -57,9 +57,9 @@ class ErasedEventsIT {
 
     @Test
     void aTerminalAsksAboutAPrunedEventAndSendsTheRequest() {
-        api.put("pruned", "{\"archive_max_age\":\"300d\"}");
-        String oldest = new PastDays(2).archive(api, "pruned", 120, 0).get(0);
-        api.put("pruned", "{\"archive_max_age\":\"30d\"}");
+        // With this limit, each day has its file. In a long file, the limit would erase the event too.
+        api.put("pruned", "{\"archive_max_age\":\"10d\"}");
+        String oldest = new PastDays(2).archive(api, "pruned", 20, 0).get(0);
         Waiting.await()
                 .until(() -> api.get(Api.stream("pruned") + "/events/" + oldest).status() == 410);
 
