@@ -18,6 +18,7 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.stream.LiveStream;
 import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -155,6 +156,49 @@ class ReplicaScriptsTest {
             s.world.refusedWrites = "";
             s.run(1_000);
             assertAnnounced(s, onOld);
+        });
+    }
+
+    /**
+     * On a promoted replica, a start gives up after a failed write, and the next start claims anew. A clone has the run id and so a valid voucher, and
+     * there the same start retries. An old owner that keeps a replica stores no newer copy, so only the failed start's announcement shows that owner.
+     */
+    @ParameterizedTest
+    @CsvSource({"replica, claim, 0", "replica, copy, 0", "replica, copy, 1", "clone, claim, 0", "clone, copy, 0"})
+    void aRepeatedClaimStillWaitsForTheLeaseOfAnOwnerOnAnotherPrimary(
+            String primary, String unanswered, int replicasOfOld) throws Exception {
+        play(CLUSTER, ONE_REPLICA, s -> {
+            s.world.redis.replicas = 1;
+            begin(s);
+            Owner old = s.site.owner;
+            LiveStream stale = s.kept("s");
+            Owner next = s.site.add();
+            s.run(1_000);
+            FakeLiveLog cutOff = s.world.redis.fork();
+            cutOff.replicas = replicasOfOld;
+            old.machine.usePrimary(List.of(cutOff));
+            if (primary.equals("replica")) {
+                promote(s, s.world.saveRedis());
+            }
+            next.machine.cutsFromTable = 1;
+            while (!append(s, old).succeeded()) {
+                s.world.time.run(100);
+            }
+
+            s.world.unansweredOnce = unanswered.equals("claim") ? "put owner/0.*" : "";
+            next.machine.cutsFromTable = 0;
+            s.world.runUntil("put owner/0", 30_000);
+            if (unanswered.equals("copy")) {
+                s.world.unansweredOnce = "put owner/reserved_.*";
+            }
+            // The old owner hears nothing from now on, so only the end of its lease stops it.
+            old.machine.pause();
+            assertTrue(stale.isOurs());
+            s.runUntil("the new owner serves", () -> next.serving(0) != null);
+
+            assertEquals("", s.world.unansweredOnce);
+            assertFalse(stale.isOurs());
+            s.site.kill(old, false);
         });
     }
 
