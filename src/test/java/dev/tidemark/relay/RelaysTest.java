@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.Recorder;
 import dev.tidemark.read.SubscribeRequest;
@@ -18,11 +19,15 @@ import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.read.World;
+import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Promise;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RelaysTest {
     private static final long RING_BYTES = 16 << 10;
@@ -234,6 +239,75 @@ class RelaysTest {
         pass(5);
         assertEquals(List.of("hello", "caughtUp", "events", "closed NOT_FOUND"), late.recorder.said);
         assertEquals(0, node.relays.bytes());
+    }
+
+    @Test
+    void aRelayThatFindsANewStreamOfItsNameEndsItsSubscribers() {
+        world.append(3);
+        Followed paused = follow(world.cursor(3));
+        paused.subscription.pause();
+        Random order = new Random(1);
+        while (paused.recorder.said.isEmpty()) {
+            assertTrue(world.step(order));
+        }
+        // The subscription has its start, and the relay has yet to ask for the end.
+        StreamId next = new StreamId(world.id.name(), new Generation(78));
+        world.found = (LiveStream) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {LiveStream.class},
+                (proxy, method, with) -> method.getName().equals("id") ? next : method.invoke(world, with));
+        pass(5);
+        world.append(2);
+        pass(5);
+        paused.subscription.resume();
+        pass(5);
+
+        assertEquals(List.of("hello", "closed NOT_FOUND"), paused.recorder.said);
+        assertEquals(world.cursor(3), paused.recorder.closedCursor.toString());
+        assertEquals(0, node.relays.count());
+    }
+
+    @Test
+    void aNewSubscriberDoesNotJoinARelayThatHasEnded() {
+        follow("latest");
+        pass(5);
+        Followed busy = follow(1, "latest", Slow.ARCHIVE, false);
+        pass(5);
+        Promise<Void> free = Promise.promise();
+        node.secondLoopRuns = free.future();
+        node.older = true;
+        pass(Relay.POLL_MS + 5);
+        node.older = false;
+
+        Followed next = follow("latest");
+        pass(5);
+        free.complete();
+        world.append(1);
+        pass(5);
+
+        assertEquals(List.of("hello", "caughtUp", "closed UNAVAILABLE"), busy.recorder.said);
+        assertEquals(List.of("hello", "caughtUp", "events"), next.recorder.said);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"before the start", "during a read"})
+    void subscribersThatLeaveEarlyHoldUpNoLaterOne(String when) {
+        world.spread();
+        for (int i = 0; i <= CALLS_MAX; i++) {
+            Promise<Void> arrival = Promise.promise();
+            node.pagesArrive = arrival.future();
+            Followed leaving = follow("earliest");
+            pass(when.equals("during a read") ? 5 : 0);
+            leaving.subscription.close();
+            arrival.complete();
+            pass(5);
+        }
+
+        Followed staying = follow("earliest");
+        pass(100);
+
+        assertEquals(List.of("hello", "events", "caughtUp"), staying.recorder.said);
+        assertEquals(ids(0), staying.recorder.given);
     }
 
     @Test

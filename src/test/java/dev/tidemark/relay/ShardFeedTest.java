@@ -2,12 +2,15 @@ package dev.tidemark.relay;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.StreamState;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.View;
 import dev.tidemark.read.World;
@@ -17,6 +20,9 @@ import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.Losses;
 import io.vertx.core.Future;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -65,5 +71,29 @@ class ShardFeedTest {
         ReadPage last = next(feed);
         assertEquals(List.of(), last.events());
         assertEquals(List.of(new Gap(frontier, to, Gap.Reason.LOST)), last.gaps());
+    }
+
+    /** Nothing notifies a waiting call when an archive is back. */
+    @Test
+    void aFeedThatLacksAPartOfTheStreamAsksAgainSoon() {
+        List<Object> waitsMs = new ArrayList<>();
+        Future<ShardReads.Start> start = shard.start(
+                world.id.name(), SubscribeRequest.startingAfter("latest", View.LIVE, SubscribeRequest.Slow.ARCHIVE));
+        Future<StreamState> state = shard.state(world.id);
+        world.drain();
+        Cursor end = start.result().cursor();
+        Iterator<Boolean> complete = List.of(false, true, true).iterator();
+        ShardReads scripted = (ShardReads) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ShardReads.class}, (proxy, method, with) -> {
+                    waitsMs.add(with[4]);
+                    ReadPage empty = new ReadPage(List.of(), List.of(), end, true, true, complete.next());
+                    return Future.succeededFuture(new ShardReads.Page(empty, state.result()));
+                });
+        Feed feed = new ShardFeed(scripted, start.result(), end, View.LIVE, FollowerClaims.NOBODY, world);
+
+        assertFalse(next(feed).bounded());
+        assertTrue(next(feed).bounded());
+        assertTrue(next(feed).bounded());
+        assertEquals(List.of(1_000L, 500L, 1_000L), waitsMs);
     }
 }

@@ -158,6 +158,18 @@ class RemoteReadsTest {
     }
 
     @Test
+    void aWaitWhoseTimeEndsDuringItsReadEndsWithThatRead() {
+        Promise<Integer> read = Promise.promise();
+        Future<Integer> waiting = StreamWait.until(world, world, 3_000, read::future, events -> events > 0);
+        world.elapse(3_000).drain();
+
+        read.complete(0);
+
+        assertEquals(0, result(waiting));
+        assertEquals(0, world.followers());
+    }
+
+    @Test
     void aWrongRangeIsRefusedAtTheStart() {
         world.append(1);
         Future<Reads.Scan> scan =

@@ -1,6 +1,7 @@
 package dev.tidemark.simulation;
 
 import static dev.tidemark.simulation.StreamKind.PLAIN;
+import static dev.tidemark.simulation.StreamKind.SPREAD;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -11,6 +12,7 @@ import dev.tidemark.read.View;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -41,6 +43,31 @@ class RelayedReadersTest {
             scene.runUntil("the next event comes", () -> follower.got.contains(next));
             follower.pass(Position.MAX);
             assertFalse(follower.got.contains(lost));
+        });
+    }
+
+    @Test
+    void aSubscriberOfFinalEventsGoesOnAfterAMemberWasCutOff() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            Owner via = scene.connectTo(SPREAD, 0);
+            Owner silent = scene.owner(SPREAD, 2);
+            Follower follower = scene.follower(stream);
+            Follower.Session session = follower.follow(via, 600_000, View.SEALED, SubscribeRequest.Slow.ARCHIVE);
+            scene.runUntil("it catches up", () -> session.isCaughtUp);
+            scene.site().run(1_000);
+
+            scene.isolate(silent);
+            Position waiting = scene.append(stream, 0);
+            // A call is repeated after a cut, so only many cuts fail the request for the member's frontier.
+            for (int cuts = 0; cuts < 60; cuts++) {
+                scene.world().time.run(500);
+                scene.world().links.cut(silent.machine);
+            }
+            assertFalse(follower.got.contains(waiting));
+            scene.world().links.rejoin(silent.machine);
+
+            scene.runUntil("the event is final", () -> follower.got.contains(waiting));
         });
     }
 
