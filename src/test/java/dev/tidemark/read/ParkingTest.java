@@ -225,6 +225,24 @@ class ParkingTest {
     }
 
     @Test
+    void aStallBeforeTheParkingIsNoLagAfterTheWakeUp() {
+        Inner first = running();
+        page.writable = false;
+        assertFalse(first.to.writable());
+        page.writable = true;
+        pass(IDLE_MS + 600);
+        respond(checks, BUSY);
+
+        respond(polls, Quiet.NO);
+        Inner woken = inners.get(1);
+        woken.to.hello(id, END, SEAM);
+        woken.cursor = new Cursor(id.generation(), new Position(World.START_MS, 0));
+        var unused = woken.to.requestRead();
+
+        assertEquals(List.of("hello", "caughtUp"), page.said);
+    }
+
+    @Test
     void thePollEndsAfterItsLastSubscription() {
         parked(page, null).close();
         respond(polls, IDLE);

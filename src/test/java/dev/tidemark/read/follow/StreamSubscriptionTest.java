@@ -110,6 +110,21 @@ class StreamSubscriptionTest {
     }
 
     @Test
+    void aLongHistoryOutlastsManyFailuresThatAreNotInARow() {
+        world.append(500).foldAll().trimAll().releaseAll();
+        recorder.onEvents = () -> world.archiveAway = true;
+        subscribe(recorder, "earliest");
+
+        for (int page = 0; page < 50; page++) {
+            world.archiveAway = false;
+            world.elapse(PACE.retryMs()).drain();
+        }
+
+        assertEquals(List.of("hello", "events", "caughtUp"), recorder.said);
+        assertEquals(positions(1, 500), recorder.given);
+    }
+
+    @Test
     void whenTheServerStopsEveryoneIsToldWhereToResume() {
         world.append(5);
         subscribe(recorder, "earliest");

@@ -345,6 +345,19 @@ class SubscriptionContractTest {
     }
 
     @Test
+    void aStalledSubscriberGetsItsEventsAfterTheStreamHasLeftMemory() {
+        Subscription subscription = subscribe(recorder, "latest");
+        recorder.writable = false;
+        world.append(3);
+        rest();
+        world.foldAll().retire();
+        recorder.writable = true;
+        subscription.drained();
+        rest();
+        assertLiveWith(3);
+    }
+
+    @Test
     void burstsAfterSilencesAreNoLag() {
         Subscription subscription = subscribe(recorder, "latest");
         for (int seed = 0; seed < 30; seed++) {
@@ -384,6 +397,18 @@ class SubscriptionContractTest {
             assertEquals(busy.all.size(), who.given.size(), "seed " + seed);
             assertEquals(List.of("hello", "caughtUp", "events", "closed NOT_FOUND"), who.said, "seed " + seed);
         }
+    }
+
+    @Test
+    void aPauseThatEndsInASilenceHoldsBackNoLaterEvent() {
+        Subscription subscription = subscribe(recorder, "latest");
+        subscription.pause();
+        rest();
+        subscription.resume();
+        rest();
+        world.append(3);
+        rest();
+        assertLiveWith(3);
     }
 
     @Test
