@@ -35,6 +35,9 @@ final class FakeIngest implements Ingest {
 
     volatile Map<String, @Nullable Object> lastSettings = Map.of();
 
+    /** Serves the Durable Streams protocol; null if that finds no stream. */
+    volatile @Nullable DurableWrites durable;
+
     FakeIngest(FakeReads reads) {
         this.reads = reads;
     }
@@ -139,6 +142,10 @@ final class FakeIngest implements Ingest {
     /** Knows no stream by that protocol, whose routes are tested with a real shard. A damaged request can still reach them. */
     @Override
     public DurableWrites durable(StreamName name) {
-        throw Problem.noStream(name);
+        DurableWrites served = durable;
+        if (served == null) {
+            throw Problem.noStream(name);
+        }
+        return served;
     }
 }

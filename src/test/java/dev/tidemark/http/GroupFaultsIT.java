@@ -12,6 +12,7 @@ import dev.tidemark.group.GroupId;
 import dev.tidemark.group.GroupInfo;
 import dev.tidemark.group.GroupSettings;
 import dev.tidemark.group.Groups;
+import dev.tidemark.group.PendingPage;
 import dev.tidemark.group.Settle;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
@@ -232,6 +233,20 @@ class GroupFaultsIT {
             }
             expectEvent(hasGap ? 1 : 0, socket);
             others.release();
+            groups.next("take");
+        }
+    }
+
+    @Test
+    void aFullSocketTakesAgainEachTimeItsEventsHaveGoneToOthers() throws Exception {
+        try (RawWebSocket socket = new RawWebSocket(edge.port, GROUP + "/subscribe?consumer=a&max=1").open()) {
+            groups.next("show").answer().complete(group(new Tally(1, 0, 0, 0)));
+            assertEquals("hello", socket.message().getString("type"));
+            for (int event = 0; event < 2; event++) {
+                groups.next("take").answer().complete(taken(event, List.of()));
+                expectEvent(event, socket);
+                groups.next("pending").answer().complete(new PendingPage(events.id.generation(), List.of(), false));
+            }
             groups.next("take");
         }
     }

@@ -1,6 +1,8 @@
 package dev.tidemark.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.access.AccessControl;
 import dev.tidemark.access.Rights;
@@ -45,6 +47,41 @@ class ManyRoutesTest {
                             .getString("type"));
             both.forEach(one -> one.play(subscriber -> subscriber.caughtUp(one.cursor())));
             assertEquals("kept", socket.message().getString("stream"));
+        }
+    }
+
+    @Test
+    void aPauseEndsWithItsSubscription() throws Exception {
+        try (EdgeFixture edge = new EdgeFixture();
+                RawWebSocket socket = new RawWebSocket(edge.port, "/v1/subscribe?heartbeat=60").open()) {
+            subscribe(edge, socket, "s");
+            socket.send(message("pause", "stream", "s")).send(message("unsubscribe", "stream", "s"));
+            assertEquals("unsubscribed", socket.message().getString("type"));
+
+            assertFalse(subscribe(edge, socket, "s").calls.contains("pause"));
+        }
+    }
+
+    @Test
+    void aPauseHoldsForAStreamThatIsCreatedLater() throws Exception {
+        try (EdgeFixture edge = new EdgeFixture();
+                RawWebSocket socket = new RawWebSocket(edge.port, "/v1/subscribe?heartbeat=60").open()) {
+            socket.send(JsonObject.of("type", "subscribe", "stream", "late", "after", "earliest", "wait", true)
+                    .encode());
+            assertEquals("waiting", socket.message().getString("type"));
+            socket.send(message("pause", "stream", "late")).send(message("unsubscribe", "stream", "other"));
+            // This response shows that the edge has the pause.
+            assertEquals("unsubscribed", socket.message().getString("type"));
+
+            var unused = edge.reads.stream("late");
+            FakeReads.FakeSubscription found = edge.subscription();
+            while (found.stream == null) {
+                found = edge.subscription();
+            }
+            found.hello();
+
+            assertEquals("hello", socket.message().getString("type"));
+            assertTrue(found.calls.contains("pause"));
         }
     }
 

@@ -6,12 +6,15 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A stream whose state a test sets. The snapshot is that of its last stripe, and the others stay closed. */
 public final class FixedStream implements LiveStream {
     private final StreamId id;
     private final StreamSettings settings;
+    public final List<Runnable> followers = new CopyOnWriteArrayList<>();
     public volatile StripeSnapshot snapshot = StripeSnapshot.COLD;
     public volatile boolean deleted;
     public volatile boolean followed = true;
@@ -64,7 +67,8 @@ public final class FixedStream implements LiveStream {
 
     @Override
     public Runnable follow(Runnable onAdvance) {
-        return () -> {};
+        followers.add(onAdvance);
+        return () -> followers.remove(onAdvance);
     }
 
     @Override

@@ -33,6 +33,7 @@ import dev.tidemark.support.EditedToken;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -40,6 +41,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
@@ -64,6 +67,11 @@ class RespEdgeIT {
     private AccessControl access = new AccessControl(null, null, vertx, Clock.system());
     private volatile Problem.Kind fault = Problem.Kind.UNAVAILABLE;
     private volatile boolean hasOtherMembers;
+
+    /** While true, the test completes each page, which it finds in {@link #heldPages}. */
+    private volatile boolean holdsPages;
+
+    private final BlockingQueue<Promise<ReadPage>> heldPages = new LinkedBlockingQueue<>();
 
     /** Number of the next reads that meet a fault. */
     private final AtomicInteger faults = new AtomicInteger();
@@ -118,6 +126,9 @@ class RespEdgeIT {
             case "scan" -> {
                 if (faults.getAndDecrement() > 0) {
                     yield Future.failedFuture(new Problem(fault, "away"));
+                }
+                if (holdsPages) {
+                    yield Future.succeededFuture((Reads.Scan) (eventsMax, bytesMax) -> Future.future(heldPages::add));
                 }
                 PositionRange range = (PositionRange) arguments[1];
                 Iterator<ReadPage> pages = (hasOtherMembers ? pagesOfMembers(range) : List.of(page(range))).iterator();
@@ -246,6 +257,29 @@ class RespEdgeIT {
         try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
             faults.set(5);
             assertEquals(List.of(1, 2, 3), numbers(client.line("XREAD BLOCK 0 STREAMS " + streams)));
+        }
+    }
+
+    @Test
+    void aWaitingReadGetsEntriesThatComeDuringItsLastPoll() throws Exception {
+        ReadPage empty = new ReadPage(
+                List.of(), List.of(), new Cursor(stream.id().generation(), Position.ZERO), true, true, true);
+        holdsPages = true;
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
+            client.sendLines("XREAD BLOCK 0 STREAMS orders 0");
+            heldPages.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS).complete(empty);
+            // The read follows the stream now, and polls once more.
+            Promise<ReadPage> overtaken = heldPages.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS);
+
+            holdsPages = false;
+            stream.followers.forEach(Runnable::run);
+            // The port's one event loop has handled the wake-up before it serves a new client.
+            try (RespSocket other = new RespSocket(port)) {
+                assertEquals("+PONG\r\n", other.ask("PING"));
+            }
+            overtaken.complete(empty);
+
+            assertEquals(List.of(1, 2, 3), numbers(client.reply()));
         }
     }
 
