@@ -299,6 +299,27 @@ class SubscriptionIT {
     }
 
     @Test
+    void aStreamOfASharedConnectionReturnsAtItsCursorAfterATransientErrorOfItsOwn() {
+        server.onStream(stream -> {
+            stream.send("hello", "{\"type\":\"hello\",\"stream\":\"other\",\"cursor\":\"o0\"}");
+            if (!server.requests().get(server.requests().size() - 1).body().contains("\"s\"")) {
+                return;
+            }
+            hello(stream, "c0");
+            if (told.calls.isEmpty()) {
+                stream.send("error", "{\"type\":\"error\",\"stream\":\"s\",\"status\":503,\"retryable\":true}");
+            }
+        });
+        try (Subscriptions many = client.subscribeMany()) {
+            many.add("other", Follow.latest(), new Told());
+            many.add("s", Follow.latest(), told);
+            await().until(() -> server.requests().stream()
+                    .anyMatch(request -> request.body().contains("c0")));
+        }
+        assertEquals(List.of("disconnected", "ended "), told.calls);
+    }
+
+    @Test
     void anErrorInTheServerItselfIsNoReasonToStayAway() {
         AtomicInteger connections = new AtomicInteger();
         server.onStream(stream -> {

@@ -7,6 +7,7 @@ import dev.tidemark.group.Settle.Verb;
 import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Releases that name a failure or untried events, and consumers that leave. */
@@ -73,6 +74,22 @@ class GivingBackTest extends OneGroup {
         assertEquals("2x1", take("y", 9));
         elapse(1_000);
         assertEquals("1x2", take("y", 9));
+    }
+
+    @Test
+    void allWaitingTakesOfALeavingConsumerEndAndItsEventsGoToAnother() {
+        append("ab");
+        create();
+        take("x", 9);
+        List<Future<Taken>> waiting = Stream.of("x", "x", "y", "x")
+                .map(consumer -> ask(consumer, 1, 9_000, Take.Mode.PLAIN))
+                .toList();
+
+        now(groups.settle(id, Settle.untried("x", ids(), Settle.Rest.LEAVES)));
+
+        assertEquals(
+                List.of("", "", "1x1", ""),
+                waiting.stream().map(take -> text(now(take))).toList());
     }
 
     @Test
