@@ -8,7 +8,7 @@ import java.util.zip.CRC32C;
 /**
  * The first field of a record's text, {@code "checksum":"crc32c:1a2b3c4d"}. The CRC covers the whole text, without its
  * own digits and the last line break. Releases up to 0.5.0 ignore the field, and drop it when they rewrite a record. So
- * a text without the field is accepted.
+ * a text without the field is accepted, if its {@link FieldNames} are intact.
  */
 final class RecordChecksum {
     private static final String FIELD = "checksum";
@@ -32,7 +32,7 @@ final class RecordChecksum {
     /**
      * Parses a record's text.
      *
-     * @throws IllegalArgumentException if its checksum is wrong
+     * @throws IllegalArgumentException if it is found damaged
      */
     static JsonObject verified(String text) {
         JsonObject json = new JsonObject(text);
@@ -42,7 +42,9 @@ final class RecordChecksum {
                         .anyMatch(field -> !field.getKey().equals("name")
                                 && field.getValue() instanceof String value
                                 && value.startsWith(KIND));
-        if (hasField && !isIntact(text)) {
+        if (!hasField) {
+            FieldNames.check(json);
+        } else if (!isIntact(text)) {
             throw new IllegalArgumentException(RecordText.WRONG_CHECKSUM);
         }
         return json;

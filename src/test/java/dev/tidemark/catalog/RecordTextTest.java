@@ -4,7 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.Aged;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -13,6 +16,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -20,6 +24,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -143,9 +149,61 @@ class RecordTextTest {
         StreamId id = new StreamId(new StreamName("crc32c:checksum"), new Generation(1));
         StreamRecord record = new StreamRecord(id, Map.of(), 1, false);
         String file = RecordText.file(record);
-        String bare = file.replaceFirst(" *\"checksum\".*\n", "");
+        String bare = withoutChecksum(file);
         assertNotEquals(file, bare);
         assertEquals(record, RecordText.parse(file));
         assertEquals(record, RecordText.parse(bare));
+    }
+
+    private static String withoutChecksum(String file) {
+        return file.replaceFirst(" *\"checksum\".*\n", "");
+    }
+
+    private static StreamRecord withEveryField() {
+        Position old = new Position(5, 0);
+        Position single = new Position(9, 0);
+        Erasure erasure = Erasure.NONE
+                .raised(old, 2, new Position(6, 0), 7, Aged.Cause.EVENT_MAX_AGE)
+                .with(single, 8)
+                .withProof(single, "cursor");
+        return new StreamRecord(
+                new StreamId(new StreamName("s"), new Generation(1)),
+                Map.of(Setting.STRIPES, 1L),
+                1,
+                false,
+                new Adoption("shop", "orders", true, false, List.of("g"), 2),
+                3,
+                new StreamRecord.KeyEnds(1, old),
+                new Membership(1, Membership.State.LIVE, 4),
+                new StreamRecord.Life(1, 2, 3),
+                4,
+                8,
+                List.of(new StoredLoss(0, old, single, 3, true)),
+                erasure);
+    }
+
+    @Test
+    void withoutAChecksumEachFlippedBitOfANameIsNoticed() throws IOException {
+        String bare = withoutChecksum(RecordText.file(withEveryField()));
+        assertEquals(withEveryField(), RecordText.parse(bare));
+        List<MatchResult> names =
+                Pattern.compile("\"([a-z_]+)\" :").matcher(bare).results().toList();
+        assertTrue(names.size() > 45, bare);
+        for (MatchResult name : names) {
+            for (String flipped : withEachBitFlipped(name.group(1))) {
+                String file = bare.substring(0, name.start(1)) + flipped + bare.substring(name.end(1));
+                assertThrows(IOException.class, () -> RecordText.parse(file), flipped);
+            }
+        }
+    }
+
+    @Test
+    void withoutAChecksumAnAddedFieldOrTheNameOfASettingIsNoDamage() throws IOException {
+        JsonObject edited = new JsonObject(withoutChecksum(RecordText.file(withEveryField())));
+        Stream.of("comment", "note", "text").forEach(name -> edited.put(name, "by hand"));
+        JsonObject names = new JsonObject();
+        Stream.of(Setting.values()).forEach(setting -> names.put(setting.key(), 1));
+        assertEquals(
+                withEveryField(), RecordText.parse(edited.put("earlier", names).encode()));
     }
 }
