@@ -567,10 +567,12 @@ class OlderServerIT extends NewerFormatContract {
         return node.log().stream().anyMatch(line -> line.contains(text));
     }
 
+    /** A cluster may begin a later format first. That mark then stands for pieces too. */
     private static boolean hasMarkOfPieces(Path tier) {
         return Stream.of("", "shard-0/", "shard-1/")
-                .anyMatch(place ->
-                        Files.exists(tier.resolve(place + "s/!needs-a-newer-version/format-" + StoredFormat.PIECES)));
+                .anyMatch(place -> IntStream.rangeClosed(StoredFormat.PIECES, StoredFormat.newest())
+                        .anyMatch(format ->
+                                Files.exists(tier.resolve(place + "s/!needs-a-newer-version/format-" + format))));
     }
 
     private void assertSampleIsRefused(Path packed, String copy) throws Exception {
