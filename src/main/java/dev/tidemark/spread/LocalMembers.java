@@ -18,6 +18,7 @@ import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +70,7 @@ public final class LocalMembers implements MemberCalls {
                         Problem.Stored.NO, "shard " + shard + " can't reach Redis, and may have another owner"));
     }
 
-    private static String text(Optional<StreamRecord> record) {
+    static String text(Optional<StreamRecord> record) {
         return record.map(RecordText::file).orElse("");
     }
 
@@ -77,11 +78,23 @@ public final class LocalMembers implements MemberCalls {
     public Future<String> conform(StreamName name) {
         int count = ports.shards().count();
         int home = Shards.home(name, count);
-        return home == shard
-                ? describe(name)
-                : directory
-                        .syncWithHead(name, Math.floorMod(shard - home, count), () -> ports.record(home, name))
-                        .map(LocalMembers::text);
+        if (home == shard) {
+            return describe(name);
+        }
+        // A head of an older release compares the response with its own text.
+        AtomicReference<String> fetched = new AtomicReference<>("");
+        return directory
+                .syncWithHead(
+                        name,
+                        Math.floorMod(shard - home, count),
+                        () -> ports.shards()
+                                .at(home, MemberCalls.class)
+                                .describe(name)
+                                .compose(text -> {
+                                    fetched.set(text);
+                                    return SpreadPorts.parse(text);
+                                }))
+                .map(applied -> fetched.get());
     }
 
     @Override

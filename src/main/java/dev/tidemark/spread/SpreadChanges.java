@@ -1,6 +1,5 @@
 package dev.tidemark.spread;
 
-import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -242,13 +241,12 @@ public final class SpreadChanges implements Streams {
      */
     private Future<Void> conform(KeeperStream head) {
         Shards shards = ports.shards();
-        String record = Optional.ofNullable(directory.record(head.name()))
-                .map(RecordText::file)
-                .orElse("");
+        String record = LocalMembers.text(Optional.ofNullable(directory.record(head.name())));
         return Future.join(IntStream.range(1, head.settings().spread())
                         .mapToObj(member ->
                                 shards.at(Spread.shardOf(head.name(), member, shards.count()), MemberCalls.class))
                         .map(member -> member.conform(head.name()))
+                        .map(applied -> applied.compose(SpreadPorts::parse).map(LocalMembers::text))
                         .toList())
                 .compose(all -> all.list().stream().allMatch(record::equals)
                         ? Future.succeededFuture()

@@ -45,13 +45,16 @@ public record SpreadPorts(
 
     /** Fetches the record of a name from a shard; empty if there is none. */
     Future<Optional<StreamRecord>> record(int shard, StreamName name) {
-        return shards.at(shard, MemberCalls.class).describe(name).compose(text -> {
-            try {
-                return Future.succeededFuture(text.isEmpty() ? Optional.empty() : Optional.of(RecordText.parse(text)));
-            } catch (IOException e) {
-                return Future.failedFuture(e);
-            }
-        });
+        return shards.at(shard, MemberCalls.class).describe(name).compose(SpreadPorts::parse);
+    }
+
+    /** The record in a text of {@link MemberCalls#describe}. Releases write different texts for the same record. */
+    static Future<Optional<StreamRecord>> parse(String text) {
+        try {
+            return Future.succeededFuture(text.isEmpty() ? Optional.empty() : Optional.of(RecordText.parse(text)));
+        } catch (IOException e) {
+            return Future.failedFuture(e);
+        }
     }
 
     /** The result of {@code future} if it completes in time, and otherwise the result of {@code otherwise}. */
