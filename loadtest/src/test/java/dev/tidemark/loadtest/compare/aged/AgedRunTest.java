@@ -107,7 +107,7 @@ class AgedRunTest {
         assertFalse(page.contains("not measured"), page);
         assertTrue(page.contains("| roll files for a device | 50.0 | 100.0 |"), page);
         assertTrue(page.contains("with 24 events a day takes 100.0 B"), page);
-        assertTrue(page.contains("takes between 1.962 and 1.962 times the CPU time of the young fleet"), page);
+        assertTrue(page.contains("takes 1.962 times the CPU time of the young fleet, and 1.962 times"), page);
         assertTrue(page.contains("is 1.000 times that of a fleet with the same events in 10 days"), page);
     }
 }
