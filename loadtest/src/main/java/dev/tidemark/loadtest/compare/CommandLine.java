@@ -36,7 +36,7 @@ public final class CommandLine {
               --seconds 5            length of a measurement
               --warm-up 3            seconds before it counts
               --jit 10               seconds that a JVM gets each load before it is first measured
-              --quick                only to try a run: %s
+              --quick                short turns, but mostly the full sizes: %s
               --trials               print the arguments that try each run at a tiny size
               --needs                print what loadtest/compare must fetch for the run
               --streams 1000         number of streams, in the runs that name it
@@ -57,10 +57,10 @@ public final class CommandLine {
               --server "ARGUMENTS"   for Tidemark itself, such as --config FILE
               --build DIR            what loadtest/compare has put together for Kafka and Durable Streams; default loadtest/target
               --write                write the report to loadtest/target/reports.md, and its section, if any, to loadtest/RESULTS.md;
-                                     a comparison of all jobs and peers does so by itself
+                                     a comparison with the default --jobs, --peers, --payloads and --fsync does so by itself
               --results FILE         write the report to this file instead, and no section
 
-            Runs, each of which writes its own part with --write:
+            Runs, each of which writes its own part with --write. If you name several, only the last runs:
             """.formatted(QUICK, Job.words(), String.join(",", CompareOptions.PEERS));
 
     private CommandLine() {}

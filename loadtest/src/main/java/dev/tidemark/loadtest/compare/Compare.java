@@ -29,7 +29,7 @@ public final class Compare {
                 CommandLine.runOf(arguments).measure(options, new Output(options, machine, command(arguments)));
             }
         } catch (IllegalArgumentException e) {
-            System.err.println(e.getMessage() + "\n\n" + CommandLine.usage());
+            System.err.println(e.getMessage() + "\nloadtest/compare --help lists all runs and options");
             System.exit(USAGE_EXIT);
         } catch (IOException e) {
             System.err.println(e.getMessage());
