@@ -97,7 +97,8 @@ function tokenDialog() {
 document.getElementById('unstarted').remove();
 addEventListener('hashchange', open);
 addEventListener('token', draw);
-watchHealth(draw);
+const healthPoll = watchHealth(draw);
+addEventListener('token', () => healthPoll.now());
 watchTrouble(draw);
 setInterval(() => document.hidden || draw(), TIDE_MS);
 open();

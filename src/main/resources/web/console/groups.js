@@ -114,7 +114,9 @@ export class Groups {
   shortcut() {
     const { length } = this.#groups;
     const show = () => document.querySelector('.groups')?.scrollIntoView({ block: 'start' });
-    return length === 0 ? nothing : html`<button class="to-groups" @click=${show}>${length === 1 ? '1 group' : `${length} groups`}</button>`;
+    const troubled = this.#groups.filter(({ dead, trouble }) => dead > 0 || trouble).length;
+    const text = `${length === 1 ? '1 group' : `${length} groups`}${troubled > 0 ? `, ${troubled} in trouble` : ''}`;
+    return length === 0 ? nothing : html`<button class="to-groups ${troubled > 0 ? 'trouble' : ''}" @click=${show}>${text}</button>`;
   }
 
   /** @param {string} name */

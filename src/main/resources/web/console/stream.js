@@ -23,6 +23,8 @@ import { size } from './usage.js';
 const AUDIT_MS = 10e3;
 /** Least height of the list of events with its controls, and the space below it. */
 const READER_PX_MIN = 300;
+/** A name with more characters gets a smaller title, which leaves room for the buttons beside it. */
+const LONG_NAME = 40;
 const MARGIN_PX = 12;
 
 export class StreamScreen {
@@ -95,7 +97,7 @@ export class StreamScreen {
     const appendable = this.#stream ? !this.#stream.adopted && !this.#stream.finished && !this.#stream.collecting : this.poll.failure !== null;
     return html`
       <div class="head">
-        <h1>${trail(this.name)}</h1>
+        <h1 class=${this.name.length > LONG_NAME ? 'long' : ''}>${trail(this.name)}</h1>
         ${this.groups.shortcut()}
         ${appendable ? html`<a class="button" role="button" href=${changed({ panel: 'append', event: '' })}>Append</a>` : nothing}
         <a class="button" role="button" href=${changed({ panel: 'settings', event: '' })}>Settings</a>
@@ -146,7 +148,7 @@ export class StreamScreen {
         ${
           timeOf(seam.tail) === null
             ? nothing
-            : html`<div>${legend(gaps.length > 0)} ${tide(seam, scale, { flow: this.#rates.flow(this.name), gaps, here, pick })} ${axis(scale)}</div>`
+            : html`<div>${legend([seam], gaps)} ${tide(seam, scale, { flow: this.#rates.flow(this.name), gaps, here, pick })} ${axis(scale)}</div>`
         }
       </div>
     `;

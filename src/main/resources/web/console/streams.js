@@ -90,7 +90,7 @@ export class StreamsScreen {
   #table(streams) {
     const scale = scaleFor(streams, Date.now());
     return html`
-      ${streams.length > 0 ? legend() : nothing}
+      ${streams.length > 0 ? legend(streams) : nothing}
       <table class="streams" role="table">
         <thead role="rowgroup" ?hidden=${streams.length === 0}>
           <tr role="row">

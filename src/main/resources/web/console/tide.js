@@ -139,6 +139,15 @@ export const axis = ({ at, ticks }) => html`<svg class="axis" aria-hidden="true"
   )}
 </svg>`;
 
-export const legend = (hasGaps = false) => html`<ul class="legend">
-  ${(hasGaps ? [...KINDS, ['gap', 'gap']] : KINDS).map(([kind, name]) => html`<li><span class="swatch ${kind}"></span>${name}</li>`)}
-</ul>`;
+/**
+ * Explains the colours of some tides. Names gaps only if there is one.
+ *
+ * @param {{losses?: unknown[]}[]} seams
+ * @param {unknown[]} gaps those that aren't in a seam
+ */
+export function legend(seams, gaps = []) {
+  const hasGaps = gaps.length > 0 || seams.some(({ losses = [] }) => losses.length > 0);
+  return html`<ul class="legend">
+    ${(hasGaps ? [...KINDS, ['gap', 'gap']] : KINDS).map(([kind, name]) => html`<li><span class="swatch ${kind}"></span>${name}</li>`)}
+  </ul>`;
+}

@@ -58,10 +58,17 @@ class ConsoleFirstViewIT {
                     api.append("rooms/1", List.of("{\"hello\":\"world\",\"n\":1}"))
                             .status());
             assertEquals(201, new GroupCaller(api, "all", "workers").put("").status());
+            String longName = "tenants/acme-corporation/orders/550e8400-e29b-41d4-a716-446655440000";
+            assertEquals(201, api.put(longName, "{\"expire_after\":\"7d\"}").status());
+            String longest = "rooms/" + "0123456789".repeat(19);
+            for (String stream : List.of(longName, longest)) {
+                assertEquals(201, api.append(stream, List.of("\"world\"")).status());
+            }
             page.resize(1200, 800);
-            for (String stream : List.of("rooms/1", "all")) {
+            for (String stream : List.of(longName, longest, "rooms/1", "all")) {
                 page.open(server.url() + "/#stream=" + stream);
                 page.awaitText("All is well");
+                page.awaits("document.querySelector('h1').textContent.endsWith('" + stream + "')");
                 page.awaits(
                         "document.querySelector('.chart') && document.querySelector('.events')?.textContent.includes('world')");
                 page.awaits("document.querySelector('.events').getBoundingClientRect().top < 380");
@@ -73,6 +80,45 @@ class ConsoleFirstViewIT {
             assertEquals("note", page.value("document.querySelector('.checks .health').textContent"));
             assertEquals("", page.value(ALARMING));
             assertTrue(api.get("/health/ready").text().contains("\"status\":\"warning\""));
+        }
+    }
+
+    @Test
+    void theButtonOfAStreamsGroupsShowsTheirTrouble() throws Exception {
+        try (BrowserPage page = new BrowserPage("");
+                ServerProcess server = start(Map.of())) {
+            GroupCaller group = GroupCaller.filled(server.api(), "jobs", 1, "{\"max_deliveries\":1}");
+            assertEquals(
+                    201, new GroupCaller(server.api(), "jobs", "well").put("").status());
+            page.open(server.url() + "/#stream=jobs");
+            page.awaits("document.querySelector('.to-groups')?.textContent === '2 groups'");
+            var unused = group.settle("release", "a", group.take("a", 1, "10s"), "");
+            page.awaits("document.querySelector('.to-groups').textContent === '2 groups, 1 in trouble'");
+            assertTrue(page.value(ALARMING).toString().contains("to-groups"));
+        }
+    }
+
+    @Test
+    void theLegendExplainsALossThatOnlyTheSeamKnows() throws Exception {
+        String withLoss = """
+                const send = fetch;
+                window.fetch = async (...request) => {
+                  const response = await send(...request);
+                  const text = (await response.text())
+                    .replace(/"tail":("\\w+")/g, '$&,"losses":[{"from":$1,"to":$1}]').replaceAll('"losses":[]', '"none":[]');
+                  return new Response(text, response);
+                };""";
+        try (BrowserPage page = new BrowserPage(withLoss);
+                ServerProcess server = start(Map.of())) {
+            assertEquals(201, server.api().append("lossy", List.of("1")).status());
+            for (String place : List.of("", "stream=lossy")) {
+                page.open(server.url() + "/#" + place);
+                String part = place.isEmpty() ? ".streams" : ".overview";
+                page.awaits("document.querySelector('" + part + " .tide .gap') !== null");
+                assertTrue(page.value("document.querySelector('.legend').textContent")
+                        .toString()
+                        .contains("gap"));
+            }
         }
     }
 

@@ -58,7 +58,7 @@ public final class CommandLine {
               --build DIR            what loadtest/compare has put together for Kafka and Durable Streams; default loadtest/target
               --write                write the report to loadtest/target/reports.md, and its section, if any, to loadtest/RESULTS.md;
                                      a comparison with the default --jobs, --peers, --payloads and --fsync does so by itself
-              --results FILE         write the report to this file instead, and no section
+              --results FILE         with --write: write the report to this file instead, and no section
 
             Runs, each of which writes its own part with --write. If you name several, only the last runs:
             """.formatted(QUICK, Job.words(), String.join(",", CompareOptions.PEERS));
