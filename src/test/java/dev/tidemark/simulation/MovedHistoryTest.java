@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stream with {@code archive_max_bytes} keeps its history on a new disk, which has only the newest events. */
 class MovedHistoryTest {
@@ -91,6 +92,30 @@ class MovedHistoryTest {
             s.run(15_000);
             assertTrue(stream.checkKept() < 17 * 4);
             assertEquals(LIMIT / 2 * 0.95, bytesInTier(s), LIMIT / 2 * 0.1);
+        });
+    }
+
+    /** A file that ends with the record of a loss goes only with the next one. */
+    @ParameterizedTest
+    @ValueSource(strings = {"default", "none"})
+    void aLossAtTheEndOfAFileCostsNoLaterEventWithinTheLimit(String fileBytes) throws Exception {
+        play(Plan.Kind.SERVER, FOLDERS + " fold_max_lag=1s archive.file_bytes=" + fileBytes, s -> {
+            LimitedClient stream = new LimitedClient(s.world, s.site, s.model);
+            stream.limitTo(Long.MAX_VALUE);
+            stream.addDays(16);
+            s.run(3_000);
+            s.append(LimitedClient.NAME.value(), "lost");
+            s.loseRedisWithTheOwner();
+            stream.limitTo(140 << 10);
+            for (int day = 1; day <= 12; day++) {
+                stream.addDays(0);
+                s.run(15_000);
+                assertTrue(stream.checkKept() >= Math.min(day, 3));
+                s.stop();
+                s.world.time.run(DAY_MS);
+                s.start();
+            }
+            assertTrue(stream.checkKept() < 12);
         });
     }
 

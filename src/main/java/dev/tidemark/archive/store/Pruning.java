@@ -140,8 +140,9 @@ public final class Pruning {
                         ? lease.end(first, rule, start, before)
                         : before.earlierBytes - start.earlierBytes;
                 long rest = left - DiskUse.ofFiles(ends, file - first);
-                long longBytes =
-                        rule.isLong(lease.cycle(file - 1), before.last) ? ends - RollFileHeader.FIRST_EXCERPT_AT : 0;
+                // Several files that go only together count as one long file.
+                boolean isLong = first < file - 1 || rule.isLong(lease.cycle(file - 1), before.last);
+                long longBytes = isLong ? ends - RollFileHeader.FIRST_EXCERPT_AT : 0;
                 // The candidates stay, and with them all later files, if the limits don't require their removal. They
                 // also stay if keptMs or `through` protects them.
                 if (!limits.removes(new RetentionRules.Oldest(newest, longBytes, rest), left)
