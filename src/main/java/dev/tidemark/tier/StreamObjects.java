@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * s/&lt;stream&gt;/&lt;generation&gt;/stream/&lt;epoch&gt;-&lt;n&gt;.json                            the stream's record; the highest name counts
  * s/&lt;stream&gt;/&lt;generation&gt;/pruned/&lt;through&gt;                                   segments up to there were removed by retention
  * s/&lt;stream&gt;/&lt;generation&gt;/log/&lt;yyyy-mm-dd&gt;/&lt;through&gt;_&lt;after&gt;_&lt;epoch&gt;.seg     a segment: events with after &lt; id ≤ through
+ * s/&lt;stream&gt;/&lt;generation&gt;/follows/&lt;epoch&gt;_&lt;earlier epoch&gt;                   only of the shared queue: whose segments an owner continues
  * s/&lt;stream&gt;/&lt;generation&gt;/cut/&lt;n&gt;                                            only in a backup: a {@link BackupCut}
  * </pre>
  *
@@ -40,7 +41,7 @@ public record StreamObjects(String folder) {
     /** The epoch in the names of objects that no owner of a tier has numbered, as in a backup. */
     public static final long EPOCH = 0;
 
-    private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned|cut)/.*");
+    private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned|cut|follows)/.*");
     private static final Pattern SEGMENT = Pattern.compile(
             ".*/log/[\\d-]+/(\\d{13,19})-(\\d{20})_(\\d{13,19})-(\\d{20})_(\\d{10})(?:_(\\d{1,18}))?\\.seg");
     private static final Pattern CUT_NAME = Pattern.compile("![0-9a-f]{64}/");

@@ -301,6 +301,45 @@ class UnseenQueueSegmentsTest {
         });
     }
 
+    private static Position end(Map<String, byte[]> segments) {
+        return StreamObjects.Range.of(new TreeMap<>(segments).lastKey()).through();
+    }
+
+    /** Two owners in a row write the same numbers of entries. The third continues the first, and then the second's arrive. */
+    @ParameterizedTest
+    @EnumSource(names = {"CLUSTER", "SERVER_WITH_TIER"})
+    void aLateSegmentNeverReplacesTheOneThatAnOwnerHasContinued(Plan.Kind kind) throws Exception {
+        play(kind, SETTINGS, s -> {
+            upload(s, "known", "1");
+            s.kill();
+            Map<String, byte[]> continued = hide(s, same -> {
+                move(s);
+                upload(s, "kept", "<<kept>>");
+            });
+            Map<String, byte[]> late = hide(s, same -> {
+                move(s);
+                upload(s, "late", "<<late>>");
+            });
+            assertEquals(end(continued), end(late));
+            s.world.bucket.putAll(continued);
+            move(s);
+            upload(s, "newer", "1");
+            s.kill();
+
+            s.world.bucket.putAll(late);
+            move(s);
+
+            assertEquals(
+                    List.of(true, true, true, false),
+                    List.of(s.has("known"), s.has("kept"), s.has("newer"), s.has("late")));
+            assertTrue(s.objects(QUEUE).keySet().stream().anyMatch(name -> name.contains("/follows/")));
+            upload(s, "newest", "1");
+            compact(s);
+            s.run(SETTLED_MS);
+            assertFalse(s.objects(QUEUE).keySet().stream().anyMatch(name -> name.contains("/follows/")));
+        });
+    }
+
     /** The next owner has no tombstone, and so learns only from the marker that these segments are outdated. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})

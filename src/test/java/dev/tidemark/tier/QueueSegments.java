@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.tier.segment.Predecessors;
 import dev.tidemark.tier.segment.Segment;
 import dev.tidemark.tier.segment.SegmentChain;
 import java.io.ByteArrayOutputStream;
@@ -24,7 +25,8 @@ public final class QueueSegments {
     public static List<byte[]> excerpts(ObjectStore store) throws IOException {
         List<SegmentChain.Part> parts = new ArrayList<>();
         Position pruned = Position.ZERO;
-        for (ObjectStore.Stored object : store.list(FOLDER)) {
+        List<ObjectStore.Stored> listed = store.list(FOLDER);
+        for (ObjectStore.Stored object : listed) {
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
             if (range != null) {
                 parts.add(new SegmentChain.Part(object, range));
@@ -32,8 +34,9 @@ public final class QueueSegments {
             pruned = Position.max(pruned, StreamObjects.prunedThrough(object.name()));
         }
         List<byte[]> all = new ArrayList<>();
-        for (SegmentChain.Part part :
-                SegmentChain.of(parts, true).afterPruning(pruned).parts()) {
+        for (SegmentChain.Part part : SegmentChain.of(parts, true, Predecessors.in(listed))
+                .afterPruning(pruned)
+                .parts()) {
             ByteArrayOutputStream excerpts = new ByteArrayOutputStream();
             Segment.open(store, part.object()).each(0, excerpts::writeBytes);
             all.add(excerpts.toByteArray());

@@ -13,6 +13,7 @@ import dev.tidemark.tier.ParallelRequests;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierListing;
 import dev.tidemark.tier.backup.Restore.BackedUpStream;
+import dev.tidemark.tier.segment.Predecessors;
 import dev.tidemark.tier.segment.Segment;
 import dev.tidemark.tier.segment.SegmentChain;
 import dev.tidemark.tier.segment.SegmentChain.Part;
@@ -84,6 +85,7 @@ final class Inventory {
     private static final class Folder {
         final StreamObjects names;
         final List<Part> parts = new ArrayList<>();
+        final List<Stored> markers = new ArrayList<>();
         final NavigableSet<Position> pruned = new TreeSet<>(List.of(Position.ZERO));
         final List<String> findings = new ArrayList<>();
 
@@ -167,6 +169,7 @@ final class Inventory {
             } else if (object.name().startsWith(BackupCut.folder(owner))) {
                 folder.cut = object.name();
             } else {
+                folder.markers.add(object);
                 folder.pruned.add(StreamObjects.prunedThrough(object.name()));
             }
         }
@@ -253,7 +256,7 @@ final class Inventory {
 
     private BackedUpStream stream(Folder folder, StreamRecord stored, TierListing listing, long neededMs)
             throws IOException {
-        SegmentChain all = SegmentChain.of(folder.parts, listing.sameLiveLog());
+        SegmentChain all = SegmentChain.of(folder.parts, listing.sameLiveLog(), Predecessors.in(folder.markers));
         Position begin = folder.pruned.last();
         if (stored.id().name().isJournal() && !begin.isBefore(all.through())) {
             // Pruning never removes a journal's last segment, but here the marker covers all segments. This happens if

@@ -5,6 +5,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.segment.Predecessors;
 import dev.tidemark.tier.segment.SegmentChain;
 import dev.tidemark.tier.segment.SegmentChain.Part;
 import java.io.IOException;
@@ -66,10 +67,25 @@ final class QueueSegments {
         restedNs = dueNs;
     }
 
+    /** Names the owner whose chain this one continues, where that is in doubt. Call it before storing a segment. */
+    void storePredecessor(StreamObjects queue, SegmentChain chain) throws IOException {
+        long epoch = objects.writer.epoch();
+        if (!chain.isEmpty() && chain.last().range().epoch() < epoch - 1) {
+            objects.writer.putText(
+                    Predecessors.marker(queue, epoch, chain.last().range().epoch()), "{}\n");
+        }
+    }
+
     /** Stores the pruning marker for the first parts of the chain. The next round reviews the other segments. */
     void storeMarker(StreamId queue, String name, List<Part> parts) throws IOException {
         SeenEntries all = pruned(queue).with(parts);
+        // Once an owner's first segment is pruned, its predecessor doesn't matter.
+        List<String> outdated = Predecessors.markersThrough(
+                objects.store(),
+                StreamObjects.of(queue),
+                parts.get(parts.size() - 1).range().epoch());
         objects.writer.putText(name, all.format());
+        outdated.forEach(objects.deletions::soon);
         pruned = all;
         isCompacted = true;
         reviewWithin(0);

@@ -25,6 +25,7 @@ import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierListing;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.owner.TierIndex.Copied;
+import dev.tidemark.tier.segment.Predecessors;
 import dev.tidemark.tier.segment.Segment;
 import dev.tidemark.tier.segment.SegmentChain;
 import dev.tidemark.tier.segment.SegmentChain.Part;
@@ -226,10 +227,11 @@ class TierObjects {
             }
         }
         Map<StreamObjects, Copied> copied = new HashMap<>();
+        Predecessors predecessors = Predecessors.in(listing.objects());
         parts.forEach((stream, all) -> {
             // Choose the segments that make up the stream's copy. A segment below the pruning marker goes at once.
-            SegmentChain segments =
-                    SegmentChain.of(all, owner.isOfCluster()).afterPruning(pruned.getOrDefault(stream, Position.ZERO));
+            SegmentChain segments = SegmentChain.of(all, owner.isOfCluster(), predecessors)
+                    .afterPruning(pruned.getOrDefault(stream, Position.ZERO));
             copied.put(stream, new Copied(segments, null));
             if (StreamObjects.isOfQueue(stream.folder())) {
                 // Positions in the shared queue prove nothing, so its segments wait for their own review.
@@ -633,6 +635,9 @@ class TierObjects {
             int ofStreams = youngFormat.getAsInt();
             writer.admit(Math.max(
                     Math.max(packer.format(), ofRecord), isQueue || ofStreams >= StoredFormat.HEADERS ? ofStreams : 1));
+            if (isQueue) {
+                queueSegments.storePredecessor(objects, segments);
+            }
             metrics.addSendingBytes(stored.bytes());
             try {
                 writer.put(stored.name(), file);

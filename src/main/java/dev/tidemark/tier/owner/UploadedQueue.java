@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.segment.Predecessors;
 import dev.tidemark.tier.segment.SegmentBlocks;
 import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
@@ -73,19 +74,20 @@ public final class UploadedQueue implements QueueCopy {
         List<SegmentChain.Part> parts = new ArrayList<>();
         Position pruned = Position.ZERO;
         try {
-            for (ObjectStore.Stored object : store.list(StreamObjects.of(queue).folder())) {
+            List<ObjectStore.Stored> listed = store.list(StreamObjects.of(queue).folder());
+            for (ObjectStore.Stored object : listed) {
                 StreamObjects.Range range = StreamObjects.Range.of(object.name());
                 if (range != null) {
                     parts.add(new SegmentChain.Part(object, range));
                 }
                 pruned = Position.max(pruned, StreamObjects.prunedThrough(object.name()));
             }
+            return SegmentChain.of(parts, false, Predecessors.in(listed)).afterPruning(pruned);
         } catch (IOException e) {
             throw new ArchiveException(
                     ArchiveException.Kind.IO,
                     "the copy of the shared queue at tier.url can't be read: " + e.getMessage(),
                     e);
         }
-        return SegmentChain.of(parts, false).afterPruning(pruned);
     }
 }

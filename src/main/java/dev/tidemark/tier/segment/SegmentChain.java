@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
 
@@ -49,6 +50,11 @@ public record SegmentChain(List<Part> parts, Position skipped) {
     /** A segment and the range in its name. */
     public record Part(ObjectStore.Stored object, Range range) {}
 
+    /** Chooses the chain of a stream that isn't the shared queue. */
+    public static SegmentChain of(Collection<Part> stored, boolean sameLiveLog) {
+        return of(stored, sameLiveLog, Predecessors.NONE);
+    }
+
     /**
      * Chooses the chain from all stored segments of a stream.
      *
@@ -58,14 +64,15 @@ public record SegmentChain(List<Part> parts, Position skipped) {
      * must not be mixed. So their chain ends at 150.
      *
      * @param sameLiveLog true if all owners had the same live log, as in a cluster
+     * @param predecessors those of the same listing
      */
-    public static SegmentChain of(Collection<Part> stored, boolean sameLiveLog) {
+    public static SegmentChain of(Collection<Part> stored, boolean sameLiveLog, Predecessors predecessors) {
         // All segments are of one stream, so the first shows if that is the shared queue.
         if (stored.stream().limit(1).anyMatch(part -> StreamObjects.isOfQueue(part.object.name()))) {
             // Only a segment that no owner has continued gets a stamp there, and its copy lacks entries.
             List<Part> whole =
                     stored.stream().filter(part -> part.range.stamp() == 0).toList();
-            return whole.isEmpty() ? EMPTY : ofNewestOwner(whole);
+            return whole.isEmpty() ? EMPTY : ofNewestOwner(whole, predecessors);
         }
         // Of several copies of a segment, use the one with blanks for the newest erasure.
         Map<Range, Part> newest = new LinkedHashMap<>();
@@ -147,17 +154,21 @@ public record SegmentChain(List<Part> parts, Position skipped) {
      * different entries. So an old owner's segment can never extend a newer owner's. Only those segments count from
      * which the newest owner has continued.
      */
-    private static SegmentChain ofNewestOwner(Collection<Part> all) {
+    private static SegmentChain ofNewestOwner(Collection<Part> all, Predecessors predecessors) {
         Comparator<Part> byEpoch = Comparator.comparing(part -> part.range.epoch());
         Comparator<Part> byEnd = Comparator.comparing(part -> part.range.through());
         Part newest = Collections.max(all, byEpoch.thenComparing(byEnd));
+        StreamObjects queue = Objects.requireNonNull(StreamObjects.owning(newest.object.name()));
         // Build the chain backwards from the newest owner's last segment. Each step takes the segment that ends
-        // highest, but not after the chain's start, and isn't of a later owner than the chain's first segment.
+        // highest, but not after the chain's start. It is of the same owner as the chain's first segment, or of one
+        // whom that owner has continued.
         Deque<Part> chain = new ArrayDeque<>(List.of(newest));
         for (Part part :
                 all.stream().sorted(byEnd.thenComparing(byEpoch).reversed()).toList()) {
             Range next = chain.getFirst().range;
-            if (!part.range.through().isAfter(next.after()) && part.range.epoch() <= next.epoch()) {
+            long epoch = part.range.epoch();
+            if (!part.range.through().isAfter(next.after())
+                    && (epoch == next.epoch() || epoch <= predecessors.of(queue, next.epoch()))) {
                 chain.addFirst(part);
             }
         }

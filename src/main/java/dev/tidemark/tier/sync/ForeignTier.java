@@ -12,6 +12,7 @@ import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierListing;
 import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.segment.Predecessors;
 import dev.tidemark.tier.segment.SegmentBlocks;
 import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
@@ -45,7 +46,8 @@ final class ForeignTier {
         Map<String, ObjectStore.Stored> records = new TreeMap<>();
         Set<String> here = generations(data.archive());
         Map<StreamObjects, List<SegmentChain.Part>> queues = new LinkedHashMap<>();
-        for (ObjectStore.Stored object : TierListing.of(store).objects()) {
+        List<ObjectStore.Stored> listed = TierListing.of(store).objects();
+        for (ObjectStore.Stored object : listed) {
             StreamObjects stream = StreamObjects.owning(object.name());
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
             if (stream != null && here.contains(String.valueOf(stream.generation()))) {
@@ -58,7 +60,8 @@ final class ForeignTier {
         }
         // A restored backup has folders for the streams that lie in the tier's shared queue.
         for (Map.Entry<StreamObjects, List<SegmentChain.Part>> queue : queues.entrySet()) {
-            if (hasAny(store, queue.getKey().generation(), SegmentChain.of(queue.getValue(), false), here)) {
+            SegmentChain segments = SegmentChain.of(queue.getValue(), false, Predecessors.in(listed));
+            if (hasAny(store, queue.getKey().generation(), segments, here)) {
                 return "";
             }
         }
