@@ -19,6 +19,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,9 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     /** The number of streams in each batch of seams. */
     public final List<Integer> seamBatches = new ArrayList<>();
+
+    /** Gets the events of each stored append, also in a {@link #fork}. */
+    public BiConsumer<StripeId, List<Event>> onAppend = (stripe, events) -> {};
 
     private final Map<StripeId, FakeKey> keys = new TreeMap<>(FakeLiveLog::byText);
     private final Map<StreamName, String> seams = new TreeMap<>();
@@ -336,6 +340,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         other.restore(image());
         other.restarts = restarts;
         other.network = network;
+        other.onAppend = onAppend;
         other.replicas = 0;
         return other;
     }
@@ -652,6 +657,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     void append(StripeId stripe, NewEntries entries) {
         packs.append(key(stripe), entries);
+        onAppend.accept(stripe, entries.events());
     }
 
     StripeAppender.Displaced prove(StripeId stripe, StripeAppender.ExpectedEntry witness) {

@@ -45,6 +45,8 @@ final class ErasedPayloads {
     /** The last search for a part's payloads. */
     private record Searched(Shard server, long swept) {}
 
+    final RepeatedCopies copies;
+
     private final World world;
     private final Site site;
     private final Model model;
@@ -61,6 +63,8 @@ final class ErasedPayloads {
         this.world = world;
         this.site = site;
         this.model = model;
+        copies = new RepeatedCopies(site, model);
+        world.prefixes.forEach(keys -> keys.onAppend = copies::appended);
     }
 
     /** Notes an event whose payload has a mark. The first one begins the watch. */
@@ -85,7 +89,7 @@ final class ErasedPayloads {
         Erasure erasure = record.erasure();
         Set<Mark> all = new HashSet<>();
         marks.getOrDefault(record.id(), Map.of()).forEach((id, mark) -> {
-            if (erasure.covers(id) && erasure.stampIn(id.previous(), id) <= stampMax) {
+            if (erasure.covers(id) && erasure.stampIn(id.previous(), id) <= stampMax && !copies.isReplaced(id, mark)) {
                 all.add(mark);
             }
         });
@@ -205,9 +209,10 @@ final class ErasedPayloads {
                 // A member's horizon also passes the events of other members, which may not be erased yet.
                 Erasure erasure = stream.erasure();
                 marks.getOrDefault(stream.id(), Map.of()).forEach((id, mark) -> {
-                    if (stream.membership() == null
+                    boolean isErased = stream.membership() == null
                             ? erasure.covers(id)
-                            : erasure.singles().containsKey(id)) {
+                            : erasure.singles().containsKey(id);
+                    if (isErased && !copies.isReplaced(id, mark)) {
                         all.add(mark);
                     }
                 });

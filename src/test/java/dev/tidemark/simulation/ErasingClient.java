@@ -488,8 +488,13 @@ final class ErasingClient {
     private Set<Mark> marksOf(Predicate<Position> wanted) {
         return events.keySet().stream()
                 .filter(wanted)
-                .map(id -> Mark.in(events.get(id), source != null))
+                .filter(id -> !model.payloads.copies.isReplaced(id, markOf(id)))
+                .map(this::markOf)
                 .collect(Collectors.toSet());
+    }
+
+    private Mark markOf(Position id) {
+        return Mark.in(events.get(id), source != null);
     }
 
     /** Erases the newest event, and an old one that earlier backups may have. Nothing follows, so no later fold helps the sweep. */

@@ -13,11 +13,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.Event;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.id.StripeId;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Settle;
@@ -484,6 +486,60 @@ class ErasingScriptsTest {
             s.run(3_000);
             assertEquals(Set.of(kept), s.read("s").byId().keySet());
         });
+    }
+
+    @Test
+    void anErasureThatPassesALostCopyLeavesTheSecondCopy() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.create("s", Map.of("collect", "o/"));
+            // The first checkpoint archives the copies so far.
+            s.append("o/1", "first");
+            s.run(3_000);
+            s.append("o/1", "<<a>>");
+            s.append("o/1", "<<b>>");
+            s.fold("o/1");
+            List<Position> lost = watchCopies(s);
+            s.loseRedisWithTheOwner();
+            s.run(3_000);
+            List<Position> second = watchCopies(s);
+            assertTrue(second.get(0).isAfter(lost.get(1)));
+
+            eraseBefore(s, second.get(1));
+            s.runUntil("the sweep ends", () -> s.kept("s").erasure().isSwept());
+            s.run(1_000);
+            assertEquals(List.of(second.get(1)), watchCopies(s));
+            assertEquals(Set.of(new Remains.Mark("<<a>>", true)), s.model.payloads.erasedNow());
+        });
+    }
+
+    @Test
+    void theModelAllowsNoSecondCopyAfterAnErasure() throws Exception {
+        play(SERVER, "", s -> {
+            s.loseRedisWithTheOwner();
+            s.create("s", Map.of("collect", "o/"));
+            s.append("o/1", "<<a>>");
+            Position id = watchCopies(s).get(0);
+            StripeId stripe = s.kept("s").stripe(0);
+            Event copy = s.world.redis.events(stripe).get(0);
+            erase(s, id);
+            Position later = new Position(id.ms() + 1, 0);
+            Event again = new Event(later, later, 2, copy.time(), false, copy.type(), copy.extras(), copy.payload());
+            s.model.payloads.copies.appended(stripe, List.of(again));
+            assertEquals(Set.of(new Remains.Mark("<<a>>", true)), s.model.payloads.erasedNow());
+        });
+    }
+
+    /** Lets {@link ErasedPayloads} watch the copies with a mark, and returns their ids. */
+    private static List<Position> watchCopies(ShardScene s) {
+        List<Position> ids = new ArrayList<>();
+        s.read("s").byId().forEach((id, text) -> {
+            Remains.Mark mark = Remains.Mark.in(text, true);
+            if (mark != null) {
+                s.model.payloads.stored(s.kept("s").id(), id, mark);
+                ids.add(id);
+            }
+        });
+        return ids;
     }
 
     @Test

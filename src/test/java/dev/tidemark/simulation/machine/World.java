@@ -116,6 +116,7 @@ public final class World {
         while (prefixes.size() < count) {
             FakeLiveLog prefix = new FakeLiveLog();
             prefix.delayBy(time::overNetwork);
+            prefix.onAppend = redis.onAppend;
             folders.put("shard-" + prefixes.size() + "/", new TreeMap<>());
             prefixes.add(prefix);
         }
