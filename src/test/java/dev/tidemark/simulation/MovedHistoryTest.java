@@ -107,15 +107,19 @@ class MovedHistoryTest {
             s.append(LimitedClient.NAME.value(), "lost");
             s.loseRedisWithTheOwner();
             stream.limitTo(140 << 10);
-            for (int day = 1; day <= 12; day++) {
-                stream.addDays(0);
+            for (int day = 1; day <= 8; day++) {
+                // More than a tenth of the limit, so that each day has its own file.
+                for (int event = 0; event < 5; event++) {
+                    stream.addDays(0);
+                }
                 s.run(15_000);
-                assertTrue(stream.checkKept() >= Math.min(day, 3));
+                int kept = stream.checkKept();
+                assertTrue(kept >= 5 * Math.min(day, 2), kept + " events are left on day " + day);
                 s.stop();
                 s.world.time.run(DAY_MS);
                 s.start();
             }
-            assertTrue(stream.checkKept() < 12);
+            assertTrue(stream.checkKept() < 5 * 8, "the oldest files stay");
         });
     }
 
