@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.FileBounds;
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,7 +52,9 @@ public final class PastDays {
                 "application/vnd.tidemark.events+ndjson",
                 lines.toString().getBytes(StandardCharsets.UTF_8));
         assertEquals(201, imported.status(), imported::text);
-        assertEquals(200, api.fold(stream).status());
+        // A cluster's fold waits only some seconds for the upload, and each day may be a segment.
+        Api.Answer folded = Waiting.await().until(() -> api.fold(stream), answer -> answer.status() != 503);
+        assertEquals(200, folded.status(), folded::text);
         return ids;
     }
 
