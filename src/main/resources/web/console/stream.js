@@ -23,9 +23,9 @@ import { size } from './usage.js';
 const AUDIT_MS = 10e3;
 /** Least height of the list of events with its controls, and the space below it. */
 const READER_PX_MIN = 300;
+const MARGIN_PX = 12;
 /** A name with more characters gets a smaller title, which leaves room for the buttons beside it. */
 const LONG_NAME = 40;
-const MARGIN_PX = 12;
 
 export class StreamScreen {
   #stream = null;
