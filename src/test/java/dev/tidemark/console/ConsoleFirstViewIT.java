@@ -122,11 +122,34 @@ class ConsoleFirstViewIT {
         }
     }
 
+    private static String adminToken(Path tokens) throws IOException {
+        return new TokensFile(tokens).create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
+    }
+
+    @Test
+    void anAdminWhoSignsInSeesTheNoteWithoutWaitingForThePoll() throws Exception {
+        String withoutPolls = """
+                const later = setTimeout;
+                window.setTimeout = (work, ms) => (ms >= 5000 ? 0 : later(work, ms));""";
+        Path tokens = dir.resolve("tokens.yaml");
+        String token = adminToken(tokens);
+        try (BrowserPage page = new BrowserPage(withoutPolls);
+                ServerProcess server = start(Map.of("TIDEMARK_AUTH_TOKENS_FILE", tokens.toString()))) {
+            page.open(server.url() + "/");
+            page.awaitText("This server asks for a token");
+            page.awaitText("Please look");
+            page.click("input[name=token]");
+            page.type(token);
+            page.press("Enter");
+            page.awaitText("All is well");
+            assertEquals("", page.value(ALARMING));
+        }
+    }
+
     @Test
     void aServerOnAnotherAddressWarns() throws Exception {
         Path tokens = dir.resolve("tokens.yaml");
-        String token =
-                new TokensFile(tokens).create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
+        String token = adminToken(tokens);
         try (BrowserPage page = new BrowserPage("sessionStorage.setItem('tidemark.token', '" + token + "')");
                 ServerProcess server = start(
                         Map.of("TIDEMARK_HTTP_HOST", "0.0.0.0", "TIDEMARK_AUTH_TOKENS_FILE", tokens.toString()))) {
