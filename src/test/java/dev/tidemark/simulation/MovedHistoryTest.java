@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A stream with {@code archive_max_bytes} keeps its history on a new disk, which has only the newest events. */
 class MovedHistoryTest {
     private static final long LIMIT = 300 << 10;
+    private static final StreamName SPREAD = new StreamName("s");
     private static final String QUICK = " fold_max_lag=1s tier.max_lag=1s";
 
     static Stream<Arguments> owners() {
@@ -123,38 +124,75 @@ class MovedHistoryTest {
         });
     }
 
+    private static void createSpread(ShardScene s) throws IOException {
+        s.site.aimAt(s.site.shardOf(SPREAD, 0));
+        s.create("s", Map.of("spread", 3, "live_max_age", "1s"));
+    }
+
+    private static void appendToEachMember(NodeScene scene) {
+        ShardScene s = scene.shards();
+        for (int member = 0; member < 3; member++) {
+            byte[] noise = new byte[12 << 10];
+            s.world.random.nextBytes(noise);
+            String body = '"' + Base64.getEncoder().encodeToString(noise) + '"';
+            var append = s.appending("s", "application/json", body, ProducerHeaders.NONE, member);
+            int index = member;
+            scene.await(s.site.send(
+                    s.site.shardOf(SPREAD, member), "append", backend -> append.apply(backend.of(SPREAD, index))));
+        }
+    }
+
+    private static void passADay(NodeScene scene) throws IOException {
+        ShardScene s = scene.shards();
+        s.run(10_000);
+        s.site.trouble(DAY_MS);
+        s.site.processes.forEach(process -> process.machine.pause());
+        s.world.time.run(DAY_MS);
+        s.site.processes.forEach(process -> process.machine.wake());
+        s.run(10_000);
+        scene.settle();
+        s.site.aimAt(s.site.shardOf(SPREAD, 0));
+    }
+
     @Test
     void largeSegmentsOfASpreadStreamsMembersCostNoEventWithinTheLimit() throws Exception {
         NodeScene.play(FOLDERS + QUICK, scene -> {
             ShardScene s = scene.shards();
-            StreamName name = new StreamName("s");
-            s.site.aimAt(s.site.shardOf(name, 0));
-            s.create("s", Map.of("spread", 3, "live_max_age", "1s"));
+            createSpread(s);
             for (int day = 0; day < 14; day++) {
                 if (day == 12) {
                     // Each member has one segment of about 150 KiB.
                     s.create("s", Map.of("archive_max_bytes", "400KiB"));
                 }
-                for (int member = 0; member < 3; member++) {
-                    byte[] noise = new byte[12 << 10];
-                    s.world.random.nextBytes(noise);
-                    String body = '"' + Base64.getEncoder().encodeToString(noise) + '"';
-                    var append = s.appending("s", "application/json", body, ProducerHeaders.NONE, member);
-                    int index = member;
-                    scene.await(s.site.send(
-                            s.site.shardOf(name, member), "append", backend -> append.apply(backend.of(name, index))));
-                }
-                s.run(10_000);
-                s.site.trouble(DAY_MS);
-                s.site.processes.forEach(process -> process.machine.pause());
-                s.world.time.run(DAY_MS);
-                s.site.processes.forEach(process -> process.machine.wake());
-                s.run(10_000);
-                scene.settle();
-                s.site.aimAt(s.site.shardOf(name, 0));
+                appendToEachMember(scene);
+                passADay(scene);
             }
             s.run(120_000);
             assertEquals(42, s.read("s").events().size());
+        });
+    }
+
+    /** The files around the loss leave the disk together, but the tier keeps their events. */
+    @Test
+    void aLossAtTheEndOfAMembersFileCostsNoLaterEventWithinTheLimit() throws Exception {
+        NodeScene.play(FOLDERS + QUICK, scene -> {
+            ShardScene s = scene.shards();
+            createSpread(s);
+            // The limit holds 24 events of 12 KiB, with their headers.
+            s.create("s", Map.of("archive_max_bytes", "300KiB"));
+            for (int day = 1; day <= 10; day++) {
+                appendToEachMember(scene);
+                if (day == 1) {
+                    s.run(10_000);
+                    s.site.killAll();
+                    s.emptyRedis();
+                    s.site.start();
+                    scene.settle();
+                }
+                passADay(scene);
+                int kept = s.read("s").events().size();
+                assertTrue(kept >= Math.min(3 * day, 22) && kept <= 24, kept + " events on day " + day);
+            }
         });
     }
 }
