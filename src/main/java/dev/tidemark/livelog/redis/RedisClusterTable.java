@@ -36,6 +36,9 @@ public final class RedisClusterTable implements ClusterTable {
     private Future<RedisLink> link = Future.failedFuture("there was no connection yet");
     private boolean closed;
 
+    /** The primary from which the caller last got the table; null before that. Written on the caller's context. */
+    private volatile @Nullable String readFrom;
+
     public RedisClusterTable(Vertx vertx, RedisSettings settings, Clock clock) {
         this.vertx = vertx;
         this.settings = settings.withTimeouts(CONNECT_MS, SILENCE_MS, SILENCE_MS);
@@ -47,24 +50,34 @@ public final class RedisClusterTable implements ClusterTable {
     public Future<Rows> heartbeat(String node, @Nullable String line) {
         String nodes = settings.keys().nodes();
         String shards = settings.keys().shards();
-        return send(Scripts.eval(
-                                Scripts.CLUSTER_HEARTBEAT,
-                                nodes,
-                                shards,
-                                settings.keys().removedNodes())
-                        .arg(node)
-                        .arg(line == null ? "" : line))
-                .map(response -> {
-                    Map<Integer, Owner> owners = new TreeMap<>();
-                    RedisLiveLog.pairs(response.get(1))
-                            .forEach((shard, row) -> owners.put(Integer.valueOf(shard), owner(row)));
-                    Response time = response.get(2);
-                    return new Rows(
-                            RedisLiveLog.pairs(response.get(0)),
-                            owners,
-                            response.get(3).toString().lines().collect(Collectors.toSet()),
-                            time.get(0).toLong() * 1_000 + time.get(1).toLong() / 1_000);
+        Request request = Scripts.eval(
+                        Scripts.CLUSTER_HEARTBEAT,
+                        nodes,
+                        shards,
+                        settings.keys().removedNodes())
+                .arg(node)
+                .arg(line == null ? "" : line);
+        return use(open -> open.send(request)
+                        .map(response -> Map.entry(primary(open), rows(Objects.requireNonNull(response)))))
+                .map(read -> {
+                    readFrom = read.getKey();
+                    return read.getValue();
                 });
+    }
+
+    private static Rows rows(Response response) {
+        Map<Integer, Owner> owners = new TreeMap<>();
+        RedisLiveLog.pairs(response.get(1)).forEach((shard, row) -> owners.put(Integer.valueOf(shard), owner(row)));
+        Response time = response.get(2);
+        return new Rows(
+                RedisLiveLog.pairs(response.get(0)),
+                owners,
+                response.get(3).toString().lines().collect(Collectors.toSet()),
+                time.get(0).toLong() * 1_000 + time.get(1).toLong() / 1_000);
+    }
+
+    private static String primary(RedisLink open) {
+        return open.address().host() + ":" + open.address().port();
     }
 
     @Override
@@ -73,7 +86,14 @@ public final class RedisClusterTable implements ClusterTable {
                 .arg(shard)
                 .arg(epoch)
                 .arg((epoch + 1) + " " + node);
-        return use(open -> checkPrimary(open).compose(checked -> open.send(request)))
+        // On a primary that was cut off, all other nodes look dead. So a decision holds only on its own primary.
+        String decidedOn = readFrom;
+        return use(open -> decidedOn == null || decidedOn.equals(primary(open))
+                        ? checkPrimary(open).compose(checked -> open.send(request))
+                        : VertxContexts.failed(
+                                context,
+                                new LiveLogException(
+                                        Kind.NOT_SENT, "the cluster's table was read from another primary")))
                 .map(row -> owner(row.toString()));
     }
 
@@ -127,10 +147,10 @@ public final class RedisClusterTable implements ClusterTable {
         return use(open -> open.send(request));
     }
 
-    private Future<Response> use(Function<RedisLink, Future<@Nullable Response>> command) {
-        Promise<Response> response = VertxContexts.promise(vertx.getOrCreateContext());
-        context.runOnContext(none ->
-                link().compose(command).<Response>map(Objects::requireNonNull).onComplete(response));
+    private <T> Future<T> use(Function<RedisLink, Future<@Nullable T>> command) {
+        Promise<T> response = VertxContexts.promise(vertx.getOrCreateContext());
+        context.runOnContext(
+                none -> link().compose(command).<T>map(Objects::requireNonNull).onComplete(response));
         return response.future();
     }
 

@@ -68,7 +68,8 @@ final class RedisLiveLogIT extends PackContract {
         assertEquals(second, await(table.assignShard(3, 1, "b-2")));
         rows = await(table.heartbeat("a-1", null));
         assertEquals(new Rows(Map.of("b-2", "line 2"), Map.of(3, second), Set.of("a-1"), rows.timeMs()), rows);
-        redis.ask("DEL", "{tidemark}:shards");
+        redis.ask("DEL", RedisSettings.of(redis.address()).keys().shards());
+        assertEquals(Map.of(), await(table.heartbeat("b-2", "line 3")).shards());
         assertEquals(new Owner(8, "b-2"), await(table.assignShard(3, 7, "b-2")), "a lost row is written again");
         await(table.close());
         assertThrows(LiveLogException.class, () -> await(table.heartbeat("b-2", null)));
