@@ -10,7 +10,10 @@ public interface ClusterTable {
     /** Writes the line of a node, and returns the whole table, in one script. A null line removes the node. */
     Future<Rows> heartbeat(String node, @Nullable String line);
 
-    /** Assigns a shard to a node under {@code epoch + 1}, unless its row has an epoch above {@code epoch} (0: no row yet). Returns the resulting row. */
+    /**
+     * Assigns a shard to a node under {@code epoch + 1}, unless its row has an epoch above {@code epoch} (0: no row
+     * yet). Returns the resulting row. After a failover, this may fail until a heartbeat has read the new primary.
+     */
     Future<Owner> assignShard(int shard, long epoch, String node);
 
     /** Stores the terms that all nodes must agree on, unless they are stored already. Returns the stored text. */
