@@ -21,6 +21,7 @@ import java.io.UncheckedIOException;
 import java.net.SocketException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -365,7 +366,14 @@ class HardeningIT {
         int operatingSystemBytesMax = 12 << 20;
         edge.reads.stream("s").with("\"" + "y".repeat(200_000) + "\"");
         try (RawClient client = edge.raw()) {
+            // Linux grows the receive buffer of a fast reader to as much as 32 MB, unless its size is set.
+            client.socket.setReceiveBufferSize(256 << 10);
             client.send(EdgeFixture.head("GET /v1/streams/s/tail").repeat(requests));
+            // A client that reads at once can keep up, so that no response ever waits.
+            AtomicInteger seen = new AtomicInteger();
+            Waiting.await("the server has begun, and stands still")
+                    .pollInterval(Duration.ofMillis(300))
+                    .until(edge.reads.tails::get, tails -> seen.getAndSet(tails) == tails && tails > 0);
             for (int read = 0; read < requests; read++) {
                 assertEquals(200, client.answer().status());
                 int waiting = edge.reads.tails.get() - read;
