@@ -41,7 +41,10 @@ final class Compaction {
     /** Limit for the excerpts that one step loads. */
     static final long STEP_BYTES = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
 
-    /** Bytes of new bodies that are written together. The log keeps a buffer of that size, and folds wait only briefly. */
+    /**
+     * Bytes of new bodies that are written together. The log keeps a buffer of that size, and folds wait only briefly.
+     * The price is more fsyncs: a compaction writes about a fifth more to the disk than with whole rounds.
+     */
     private static final int WRITE_BYTES = 512 << 10;
 
     private enum State {
