@@ -286,7 +286,7 @@ class AdoptedStreamsIT {
                 // A request that meets the change is told to try again, but never that there is no such stream.
                 assertTrue(state.status() == 200 || state.status() == 503, state::text);
                 return state.status() == 200
-                        && state.json().getJsonObject("adopted").getInteger("in_redis") == 1;
+                        && "5-1".equals(state.json().getJsonObject("seam").getString("tail"));
             });
             awaitCount(api, "orders", 1);
             List<String> names = api.get("/v1/streams").json().getJsonArray("streams").stream()
