@@ -455,8 +455,16 @@ public final class Archive implements AutoCloseable {
         }
     }
 
-    /** Closes a generation's archive permanently but keeps its files, which are about to be renamed. */
+    /** Closes a generation's archive permanently but keeps its files. */
     public void release(StreamId id) {
+        release(id, () -> {});
+    }
+
+    /**
+     * Like {@link #release(StreamId)}, and lets {@code rename} move the files. The closed object stays meanwhile, because
+     * a reader would otherwise open the folder again, and report its files as lost.
+     */
+    public void release(StreamId id, Runnable rename) {
         StreamArchive stream = streams.get(id);
         if (stream != null) {
             stream.close();
@@ -464,8 +472,9 @@ public final class Archive implements AutoCloseable {
         }
         JobLock lock = lockFolder(id);
         try {
-            forget(id);
+            rename.run();
         } finally {
+            forget(id);
             lock.unlock();
         }
     }

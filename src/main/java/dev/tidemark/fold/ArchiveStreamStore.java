@@ -251,12 +251,13 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
         // create the folder of `next`.
         return written(from, () -> {
             archive.verify(from);
-            archive.release(from.id());
-            fold.of(from.id()).forget(from.id());
-            records.rename(history.record(), next.record());
-            found(history);
-            found(next);
-            known.remove(from.id());
+            archive.release(from.id(), () -> {
+                fold.of(from.id()).forget(from.id());
+                records.rename(history.record(), next.record());
+                found(history);
+                found(next);
+                known.remove(from.id());
+            });
         });
     }
 

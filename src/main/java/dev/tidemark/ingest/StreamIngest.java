@@ -190,14 +190,26 @@ public final class StreamIngest implements Ingest {
 
     @Override
     public List<StreamInfo> streams(List<String> prefixes, String after, int limit) {
-        return streams.list(prefixes, after, limit).stream().map(this::info).toList();
+        return streams.list(prefixes, after, limit).stream().map(this::listed).toList();
     }
 
     @Override
     public List<StreamInfo> streams(List<String> prefixes, String after, Predicate<String> wanted, int limit) {
         return streams.list(prefixes, after, wanted, limit).stream()
-                .map(this::info)
+                .map(this::listed)
                 .toList();
+    }
+
+    /** An adopted stream that is just being renewed or deleted has no status. That mustn't fail the whole list. */
+    private StreamInfo listed(LiveStream stream) {
+        try {
+            return info(stream);
+        } catch (Problem problem) {
+            if (!stream.hasBegunRenewal() && !Problem.isNotFound(problem)) {
+                throw problem;
+            }
+            return info(stream, Map.of());
+        }
     }
 
     @Override

@@ -595,9 +595,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return stream == null || result.succeeded() || stream.adoption() == null
                 ? result
                 : result.recover(failure -> Future.failedFuture(
-                        stream.hasBegunRenewal() && Problem.isNotFound(failure)
-                                ? StreamSource.renewed(stream)
-                                : failure));
+                        stream.hasBegunRenewal() && Problem.isNotFound(failure) ? stream.renewed() : failure));
     }
 
     /** Makes the source record metrics: the events that it reads, and the time to the first ones. */
@@ -624,9 +622,15 @@ public final class StreamReads implements Reads, Audits.Port {
 
     private StreamSource source(StreamName name, @Nullable LiveStream found) {
         if (found == null || found.isDeleted()) {
-            throw ports.streams().absent(name);
+            throw found != null && found.isRenewed()
+                    ? found.renewed()
+                    : ports.streams().absent(name);
         }
-        return source(found);
+        try {
+            return source(found);
+        } catch (Problem noArchive) {
+            throw found.hasBegunRenewal() ? found.renewed() : noArchive;
+        }
     }
 
     private StreamSource source(LiveStream stream) {

@@ -623,10 +623,13 @@ public final class Shard {
 
     private Future<Position> foldNow(StreamName name) {
         LiveStream stream = streams.find(name);
-        return stream == null
-                ? Future.failedFuture(Problem.noStream(name))
-                : storage.foldNow(stream)
-                        .recover(failure -> Future.failedFuture(stream.isDeleted() ? Problem.noStream(name) : failure));
+        if (stream == null) {
+            return Future.failedFuture(Problem.noStream(name));
+        }
+        return storage.foldNow(stream).recover(failure -> {
+            Throwable cause = stream.isDeleted() ? Problem.noStream(name) : failure;
+            return Future.failedFuture(stream.hasBegunRenewal() ? stream.renewed() : cause);
+        });
     }
 
     private Future<Boolean> hasTombstone(StreamId stream) {

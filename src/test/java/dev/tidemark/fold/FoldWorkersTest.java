@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
@@ -36,6 +37,7 @@ import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -263,10 +265,16 @@ class FoldWorkersTest {
                     (id, stripes) -> new StreamRecords(folder).remove(id));
             store.found(entry(record));
             ArchiveContract.fold(store.archive(old), adopted, Sample.run(0, 1, 10));
-            await(store.rename(
-                    record,
-                    entry(new StreamRecord(past, Map.of(), 1, false)),
-                    entry(new StreamRecord(next, Map.of(), 2, false, record.adoption()))));
+            CatalogEntry history = entry(new StreamRecord(past, Map.of(), 1, false));
+            CatalogEntry fresh = entry(new StreamRecord(next, Map.of(), 2, false, record.adoption()));
+            Path inTheWay = Files.createDirectory(Archive.folderOf(folder, past).getParent());
+            var refused = store.rename(record, history, fresh);
+            await(refused.otherwiseEmpty());
+            assertTrue(refused.failed());
+            assertEquals(
+                    10, ArchiveContract.readAll(store.archive(old)).events().count());
+            Files.delete(inTheWay);
+            await(store.rename(record, history, fresh));
             assertThrows(Problem.class, () -> store.archive(old));
             ArchiveContract.fold(store.archive(next), next.generation(), Sample.run(0, 1, 3));
             assertEquals(3, store.archive(next).events());

@@ -396,7 +396,11 @@ public final class AdoptedSources implements AdoptionSources {
     public Map<String, Object> status(LiveStream stream, Adoption adoption) {
         AdoptionStatus status = state(stream, adoption);
         Map<String, Object> shown = AdoptionReport.of(adoption, url(addresses.get(adoption.source())), status);
-        AdoptionReport.losses(stream, status, archived.apply(stream), shown);
+        try {
+            AdoptionReport.losses(stream, status, archived.apply(stream), shown);
+        } catch (Problem noArchive) {
+            throw stream.hasBegunRenewal() ? stream.renewed() : noArchive;
+        }
         return shown;
     }
 

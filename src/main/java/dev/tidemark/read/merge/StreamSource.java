@@ -35,6 +35,7 @@ import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
 import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -333,19 +334,9 @@ public final class StreamSource {
         return stream.isDeleted();
     }
 
-    /** The error for a reader whose stream is gone: not found, or {@link #renewed} if a new stream replaces it. */
+    /** The error for a reader whose stream is gone: not found, or {@link LiveStream#renewed}. */
     public Problem deleted() {
-        return stream.isRenewed() || stream.hasBegunRenewal() ? renewed(stream) : ReadProblems.deleted(stream.name());
-    }
-
-    /**
-     * The error for a reader of an adopted stream whose Redis key was recreated, so that a new stream takes over the
-     * name.
-     */
-    public static Problem renewed(LiveStream stream) {
-        return new Problem(
-                Problem.Kind.UNAVAILABLE,
-                "the key of stream '" + stream.name() + "' was written anew; connect again to go on there");
+        return stream.isRenewed() || stream.hasBegunRenewal() ? stream.renewed() : ReadProblems.deleted(stream.name());
     }
 
     public Problem unreachable() {
@@ -600,6 +591,10 @@ public final class StreamSource {
     }
 
     private Throwable inArchive(Throwable failure) {
+        // A renewal closes the archive, and renames its folder.
+        if (stream.hasBegunRenewal() && (failure instanceof ArchiveException || failure instanceof IOException)) {
+            return stream.renewed().causedBy(failure);
+        }
         if (!(failure instanceof ArchiveException e)) {
             return failure;
         }
