@@ -21,6 +21,7 @@ import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.RenewalErrors;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
@@ -205,7 +206,7 @@ public final class StreamIngest implements Ingest {
         try {
             return info(stream);
         } catch (Problem problem) {
-            if (!stream.hasBegunRenewal() && !Problem.isNotFound(problem)) {
+            if (!RenewalErrors.appliesTo(stream) && !Problem.isNotFound(problem)) {
                 throw problem;
             }
             return info(stream, Map.of());

@@ -35,6 +35,7 @@ import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.Collected;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.RenewalErrors;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeTails;
@@ -589,13 +590,10 @@ public final class StreamReads implements Reads, Audits.Port {
         } catch (Problem refused) {
             result = Future.failedFuture(refused);
         }
-        // Another program may delete and recreate an adopted Redis key during the read. A new stream then replaces this
-        // one (a renewal), and the read fails with "not found". The name still has a stream, so ask the client to
-        // reconnect instead.
         return stream == null || result.succeeded() || stream.adoption() == null
                 ? result
                 : result.recover(failure -> Future.failedFuture(
-                        stream.hasBegunRenewal() && Problem.isNotFound(failure) ? stream.renewed() : failure));
+                        Problem.isNotFound(failure) ? RenewalErrors.retryOr(stream, failure) : failure));
     }
 
     /** Makes the source record metrics: the events that it reads, and the time to the first ones. */
@@ -622,14 +620,13 @@ public final class StreamReads implements Reads, Audits.Port {
 
     private StreamSource source(StreamName name, @Nullable LiveStream found) {
         if (found == null || found.isDeleted()) {
-            throw found != null && found.isRenewed()
-                    ? found.renewed()
-                    : ports.streams().absent(name);
+            Problem absent = ports.streams().absent(name);
+            throw found == null ? absent : RenewalErrors.retryOr(found, absent);
         }
         try {
             return source(found);
         } catch (Problem noArchive) {
-            throw found.hasBegunRenewal() ? found.renewed() : noArchive;
+            throw RenewalErrors.retryOr(found, noArchive);
         }
     }
 

@@ -69,6 +69,7 @@ import dev.tidemark.spread.SpreadPruning;
 import dev.tidemark.spread.WriteCalls;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.RenewalErrors;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Context;
@@ -628,7 +629,7 @@ public final class Shard {
         }
         return storage.foldNow(stream).recover(failure -> {
             Throwable cause = stream.isDeleted() ? Problem.noStream(name) : failure;
-            return Future.failedFuture(stream.hasBegunRenewal() ? stream.renewed() : cause);
+            return Future.failedFuture(RenewalErrors.retryOr(stream, cause));
         });
     }
 

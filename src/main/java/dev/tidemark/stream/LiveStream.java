@@ -191,13 +191,6 @@ public interface LiveStream {
         return false;
     }
 
-    /** The error for a request that fails because of a renewal. A retry reaches the new stream. */
-    default Problem renewed() {
-        return new Problem(
-                Problem.Kind.UNAVAILABLE,
-                "the key of stream '" + name() + "' was written anew; connect again to go on there");
-    }
-
     /** True if the stream has no keeper and no keys in Redis now, because nobody has used it for a while. {@link #open} ends that. */
     default boolean isIdle() {
         return false;

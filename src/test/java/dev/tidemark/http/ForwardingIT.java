@@ -22,7 +22,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -31,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -225,10 +223,7 @@ class ForwardingIT {
         edge.reads.stream("s")
                 .with(Collections.nCopies(3_000, "1".repeat(20_000)).toArray(String[]::new));
         try (RawClient client = edge.raw().send(READ)) {
-            AtomicInteger seen = new AtomicInteger();
-            Waiting.await("the owner has begun, and stands still")
-                    .pollInterval(Duration.ofMillis(300))
-                    .until(edge.reads.pages::get, pages -> seen.getAndSet(pages) == pages && pages > 0);
+            Waiting.untilStill("the owner", edge.reads.pages);
             assertTrue(edge.reads.pages.get() < 150, edge.reads.pages + " pages");
             assertTrue(client.answer().body().length() > 60_000_000);
         }

@@ -21,7 +21,6 @@ import java.io.UncheckedIOException;
 import java.net.SocketException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -370,10 +369,7 @@ class HardeningIT {
             client.socket.setReceiveBufferSize(256 << 10);
             client.send(EdgeFixture.head("GET /v1/streams/s/tail").repeat(requests));
             // A client that reads at once can keep up, so that no response ever waits.
-            AtomicInteger seen = new AtomicInteger();
-            Waiting.await("the server has begun, and stands still")
-                    .pollInterval(Duration.ofMillis(300))
-                    .until(edge.reads.tails::get, tails -> seen.getAndSet(tails) == tails && tails > 0);
+            Waiting.untilStill("the server", edge.reads.tails);
             for (int read = 0; read < requests; read++) {
                 assertEquals(200, client.answer().status());
                 int waiting = edge.reads.tails.get() - read;

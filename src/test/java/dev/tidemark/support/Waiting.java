@@ -1,6 +1,7 @@
 package dev.tidemark.support;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
@@ -23,6 +24,14 @@ public final class Waiting {
     /** As {@link #await()}; a failure names {@code what}. */
     public static ConditionFactory await(String what) {
         return Awaitility.await(what).atMost(DEADLINE);
+    }
+
+    /** Waits until a counter is above 0, and no longer grows. */
+    public static void untilStill(String what, AtomicInteger counter) {
+        AtomicInteger seen = new AtomicInteger();
+        await(what + " has begun, and stands still")
+                .pollInterval(Duration.ofMillis(300))
+                .until(counter::get, count -> seen.getAndSet(count) == count && count > 0);
     }
 
     /** The end of a wait that begins now, by {@link System#nanoTime}. */

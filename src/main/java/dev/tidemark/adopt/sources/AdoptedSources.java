@@ -22,6 +22,7 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.RenewalErrors;
 import dev.tidemark.stream.SafeMark;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -399,7 +400,7 @@ public final class AdoptedSources implements AdoptionSources {
         try {
             AdoptionReport.losses(stream, status, archived.apply(stream), shown);
         } catch (Problem noArchive) {
-            throw stream.hasBegunRenewal() ? stream.renewed() : noArchive;
+            throw RenewalErrors.retryOr(stream, noArchive);
         }
         return shown;
     }

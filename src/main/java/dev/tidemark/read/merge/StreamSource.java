@@ -31,6 +31,7 @@ import dev.tidemark.runtime.ReadLane;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Losses;
+import dev.tidemark.stream.RenewalErrors;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
 import dev.tidemark.stream.StripeTails;
@@ -334,9 +335,9 @@ public final class StreamSource {
         return stream.isDeleted();
     }
 
-    /** The error for a reader whose stream is gone: not found, or {@link LiveStream#renewed}. */
+    /** The error for a reader whose stream is gone: not found, or that of {@link RenewalErrors}. */
     public Problem deleted() {
-        return stream.isRenewed() || stream.hasBegunRenewal() ? stream.renewed() : ReadProblems.deleted(stream.name());
+        return RenewalErrors.retryOr(stream, ReadProblems.deleted(stream.name()));
     }
 
     public Problem unreachable() {
@@ -591,18 +592,15 @@ public final class StreamSource {
     }
 
     private Throwable inArchive(Throwable failure) {
-        // A renewal closes the archive, and renames its folder.
-        if (stream.hasBegunRenewal() && (failure instanceof ArchiveException || failure instanceof IOException)) {
-            return stream.renewed().causedBy(failure);
-        }
         if (!(failure instanceof ArchiveException e)) {
-            return failure;
+            return failure instanceof IOException ? RenewalErrors.retryOr(stream, failure) : failure;
         }
-        return switch (e.kind()) {
+        Problem problem = switch (e.kind()) {
             case CLOSED -> isDeleted() ? deleted() : unreadable(Problem.Kind.UNAVAILABLE, e);
             case DAMAGED -> unreadable(Problem.Kind.DAMAGED, e);
             default -> unreadable(Problem.Kind.UNAVAILABLE, e);
         };
+        return RenewalErrors.retryOr(stream, problem);
     }
 
     private Problem unreadable(Problem.Kind kind, ArchiveException cause) {
