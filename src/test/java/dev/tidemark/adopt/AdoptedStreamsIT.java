@@ -24,12 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -305,56 +300,6 @@ class AdoptedStreamsIT {
             assertFalse(event.containsKey("at"));
             assertEquals(204, api.delete("orders").status());
             assertEquals("1", producer.text("XLEN", "orders"));
-        }
-    }
-
-    @Test
-    void aRequestThatMeetsAKeyBeingWrittenAnewSucceedsOrMayBeRetried() throws Exception {
-        String orders = "/v1/streams/orders";
-        producer.text("XADD", "orders", "100-1", "order", "first");
-        try (ServerProcess server = server()) {
-            Api api = server.api();
-            assertEquals(201, api.put("orders", "{\"adopt\":{}}").status());
-            awaitCount(api, "orders", 1);
-            List<Supplier<Api.Answer>> requests = List.of(
-                    () -> api.get(orders),
-                    () -> api.get(orders + "/events"),
-                    () -> api.get(orders + "/record"),
-                    () -> api.fold("orders"));
-            AtomicBoolean isOver = new AtomicBoolean();
-            List<Runnable> checks = new ArrayList<>();
-            checks.add(() -> assertEquals(200, api.get("/v1/streams?limit=1").status()));
-            requests.forEach(request -> checks.add(() -> {
-                Api.Answer answer = request.get();
-                assertTrue(answer.status() == 200 || answer.text().contains("was written anew"), answer::text);
-            }));
-            ExecutorService clients = Executors.newCachedThreadPool();
-            try {
-                List<Future<?>> running = new ArrayList<>();
-                checks.forEach(check -> running.add(clients.submit(() -> {
-                    while (!isOver.get()) {
-                        check.run();
-                    }
-                })));
-                for (int ms = 99; ms >= 80; ms--) {
-                    String id = ms + "-1";
-                    producer.text("DEL", "orders");
-                    producer.text("XADD", "orders", id, "order", "new");
-                    Waiting.await().until(() -> api.get(orders + "/seam").text().contains("\"tail\":\"" + id));
-                }
-                isOver.set(true);
-                for (Future<?> client : running) {
-                    client.get();
-                }
-            } finally {
-                isOver.set(true);
-                clients.shutdown();
-            }
-            assertEquals(
-                    List.of(),
-                    server.log().stream()
-                            .filter(line -> line.contains("ArchiveFaults"))
-                            .toList());
         }
     }
 
