@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
   <artifactId>tidemark</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <name>Tidemark</name>
   <description>Event streams that never lose their past: a bounded live log in Redis Streams, a durable archive, one ordered read.</description>
   <licenses>

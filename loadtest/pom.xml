@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
   <artifactId>tidemark-loadtest</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <name>Tidemark load test</name>
   <description>Measures a running Tidemark beside the Redis under it. No part of the server: it speaks HTTP, WebSocket and RESP only.</description>
 

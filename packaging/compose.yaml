@@ -5,7 +5,7 @@
 #     docker compose -f packaging/compose.yaml exec tidemark tidemark token create NAME --read '' --write ''
 services:
   tidemark:
-    image: tidemark:0.7.0
+    image: tidemark:0.8.0
     build:
       context: ..
       dockerfile: packaging/Containerfile

@@ -10,7 +10,7 @@
 name: tidemark-cluster
 
 x-tidemark: &tidemark
-  image: tidemark:0.7.0
+  image: tidemark:0.8.0
   pull_policy: never # node-1 builds it. Several builds of one tag would collide.
   restart: unless-stopped
 

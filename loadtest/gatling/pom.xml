@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
   <artifactId>tidemark-gatling</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <name>Tidemark Gatling simulations</name>
   <description>Simulations with HTML reports against a running Tidemark, or one that they start. See README.md.</description>
 

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
   <artifactId>tidemark-jmh</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Tidemark with its benchmarks</name>
   <description>Compiles the server and its benchmarks in one go, so that what is measured is always the source as it stands.</description>

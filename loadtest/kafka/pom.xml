@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
   <artifactId>tidemark-loadtest-kafka</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Kafka for the comparison</name>
   <description>Kafka's server: loadtest/compare takes its class path from here and runs it in a JVM of its own. The producer in ../pom.xml has the same version.</description>

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
   <artifactId>tidemark-benchmarks</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <name>Tidemark benchmarks</name>
   <description>Benchmarks of the server's inner loops, on its own classes. See ../README.md for how to run them.</description>
 
