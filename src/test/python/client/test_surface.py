@@ -1,4 +1,4 @@
-"""Programs that were written against a release keep working. As a script, this prints the record of a release."""
+"""Programs that were written against the last release keep working. As a script, this prints the record of a release."""
 
 import inspect
 from pathlib import Path
@@ -28,9 +28,9 @@ def surface():
                         yield from lines_of(f"{name}.{member}", getattr(kind, member, None))
 
 
-def test_nothing_that_a_release_offered_is_changed_or_gone():
-    records = (Path(__file__).parents[2] / "resources/releases").glob("*/python.txt")
-    offered = {line for record in records for line in record.read_text().splitlines()}
+def test_nothing_that_the_last_release_offered_is_changed_or_gone():
+    [record] = (Path(__file__).parents[2] / "resources/releases").glob("*/python.txt")
+    offered = set(record.read_text().splitlines())
     assert offered
     assert offered - set(surface()) == set()
 

@@ -1,5 +1,6 @@
 package dev.tidemark.release;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.tidemark.support.Command;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The setup of the tests that open a sample of a format. Each test gets the sample unpacked in {@link #work}, with the answers that were
- * recorded. If the sample's file is missing, this build writes it. The tests run again with each {@link Release}'s sample of that name.
+ * recorded. The tests run again with each {@link Release}'s sample of that name.
  */
 @ParameterizedClass
 @MethodSource("dev.tidemark.release.FormatSample#places")
@@ -65,9 +66,9 @@ abstract class FormatSample {
 
     @BeforeEach
     void unpack() throws Exception {
-        if (!Files.exists(sample)) {
-            pack(Files.createDirectories(work.resolve("recording")), sample.getParent());
-        }
+        assertTrue(
+                Files.exists(sample),
+                () -> sample + " is missing; only the build that wrote this format can record it");
         Path packed = place.resolve(sample.getFileName());
         assumeTrue(Files.exists(packed), "that release is older than this format");
         Release.tar("-xzf", packed, "--no-same-owner", "-C", work);

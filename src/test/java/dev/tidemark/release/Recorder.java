@@ -67,7 +67,9 @@ final class Recorder {
                 new PausedFormatIT(),
                 new HeadersFormatIT(),
                 new TermsFormatIT(),
-                new LongFilesFormatIT())) {
+                new LongFilesFormatIT(),
+                new FinishedFormatIT(),
+                new YoungClusterFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));
             Trees.delete(work);
         }

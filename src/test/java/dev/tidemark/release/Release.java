@@ -10,6 +10,8 @@ import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +23,7 @@ import java.util.stream.Stream;
  * The record of a release, and everything that {@link Recorder} and {@link SamplesIT} must do alike. Each release has a folder:
  *
  * <pre>
- *   surface.txt      see {@link Surface}
+ *   surface.txt      see {@link Surface}; only the last release has this file and the next
  *   python.txt       the same of the Python client, see test_surface.py
  *   samples.tar.gz   recorded.json    what the release answered
  *                    data/ tier/      a server that was killed with unfolded events
@@ -43,6 +45,12 @@ final class Release {
         try (Stream<Path> files = Files.list(FOLDER)) {
             return files.filter(Files::isDirectory).sorted().toList();
         }
+    }
+
+    /** The newest release, whose programs must keep working. */
+    static Path last() throws IOException {
+        return Collections.max(
+                all(), Comparator.comparing(folder -> Runtime.Version.parse("1." + folder.getFileName() + ".1")));
     }
 
     static void tar(Object... words) throws IOException, InterruptedException {

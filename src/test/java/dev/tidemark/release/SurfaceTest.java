@@ -2,8 +2,10 @@ package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.Gap;
+import dev.tidemark.manual.UpgradeSteps;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,10 +14,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** Programs that were written against a release keep working. {@link SamplesIT} checks the names of metrics. */
+/** Programs that were written against the last release keep working. {@link SamplesIT} checks the names of metrics. */
 class SurfaceTest {
+    private static final Path REMOVED = Release.FOLDER.resolve("removed.txt");
     private static final String API = """
             paths:
               /a:
@@ -28,17 +30,23 @@ class SurfaceTest {
                 A: {type: object, required: [id], properties: {id: {type: string}, why: {enum: [lost, expired]}}}
             """;
 
-    @ParameterizedTest
-    @MethodSource("dev.tidemark.release.Release#all")
-    void nothingThatAReleaseOfferedIsChangedOrGone(Path release) throws IOException {
-        List<String> gone = new ArrayList<>(Files.readAllLines(release.resolve(Release.SURFACE)));
+    @Test
+    void nothingThatTheLastReleaseOfferedIsGoneWithoutAnUpgradeStep() throws IOException {
+        List<String> gone = new ArrayList<>(Files.readAllLines(Release.last().resolve(Release.SURFACE)));
         assertFalse(gone.isEmpty());
         var offered = Surface.lines();
         gone.removeAll(offered);
         // A command's argument may become optional. Its own line shows that it is still taken.
         gone.removeIf(line ->
                 line.startsWith("command ") && offered.contains(line.replace(" demands [argument]", " demands []")));
-        assertEquals(List.of(), gone, "add something new instead, and keep these");
+        for (String entry : Files.readAllLines(REMOVED)) {
+            if (!entry.startsWith("#")) {
+                String[] parts = entry.split(" => ", 2);
+                assertTrue(gone.removeIf(line -> line.matches(parts[0])), () -> "nothing is gone for " + entry);
+                assertTrue(UpgradeSteps.have(parts[1]), () -> "the changelog lacks the step of " + entry);
+            }
+        }
+        assertEquals(List.of(), gone, "keep these, or name their upgrade step in " + REMOVED);
     }
 
     @ParameterizedTest

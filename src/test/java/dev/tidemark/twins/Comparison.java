@@ -36,19 +36,16 @@ final class Comparison {
         }
     }
 
-    private final Build older;
     private final List<Intended> intended;
     private final List<Finding> findings = new ArrayList<>();
 
-    private Comparison(Build older, List<Intended> intended) {
-        this.older = older;
+    private Comparison(List<Intended> intended) {
         this.intended = intended;
     }
 
     /** Returns nothing for callers that saw the same, and came to no harm. */
-    static List<Finding> of(
-            String script, Build older, List<Outcome> before, List<Outcome> after, List<Intended> intended) {
-        Comparison comparison = new Comparison(older, intended);
+    static List<Finding> of(String script, List<Outcome> before, List<Outcome> after, List<Intended> intended) {
+        Comparison comparison = new Comparison(intended);
         Map<String, List<Outcome>> old = byCaller(before);
         Map<String, List<Outcome>> now = byCaller(after);
         old.forEach((caller, outcomes) -> now.putIfAbsent(caller, List.of()));
@@ -92,7 +89,7 @@ final class Comparison {
         }
         findings.add(changes.stream()
                 .map(Optional::orElseThrow)
-                .filter(change -> intended.stream().anyMatch(entry -> entry.covers(older, caller, change)))
+                .filter(change -> intended.stream().anyMatch(entry -> entry.covers(caller, change)))
                 .findFirst()
                 .map(change -> new Finding(Verdict.INTENDED, caller, change))
                 .orElse(new Finding(Verdict.CHANGED, caller, changes.get(0).orElseThrow() + clientOf(now))));

@@ -3,27 +3,23 @@ package dev.tidemark.twins;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.manual.Page;
+import dev.tidemark.manual.UpgradeSteps;
 import dev.tidemark.twins.Comparison.Verdict;
 import io.vertx.core.json.Json;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class ComparisonTest {
-    private static final Build OLDER = new Build("0.5.0", Path.of("older"));
-
     private static Outcome saw(String json, Harm... harms) {
         return new Outcome("page", null, Json.decodeValue(json.replace('\'', '"')), Set.of(harms));
     }
 
     private static List<Verdict> verdicts(List<Outcome> before, List<Outcome> after, Intended... intended) {
-        return Comparison.of("script", OLDER, before, after, List.of(intended)).stream()
+        return Comparison.of("script", before, after, List.of(intended)).stream()
                 .map(Comparison.Finding::verdict)
                 .toList();
     }
@@ -66,7 +62,7 @@ class ComparisonTest {
     void oneNewHarmFailsEvenIfItIsListedAndItsEndPasses(Harm harm) {
         List<Outcome> good = List.of(saw("1"), saw("1"));
         List<Outcome> bad = List.of(saw("1"), saw("2", harm));
-        assertEquals(List.of(Verdict.WORSE), verdicts(good, bad, new Intended("0.5.0", ".*", "1 -> 2", "")));
+        assertEquals(List.of(Verdict.WORSE), verdicts(good, bad, new Intended(".*", "1 -> 2", "")));
         assertEquals(List.of(Verdict.BETTER), verdicts(bad, good));
         assertEquals(List.of(Verdict.BETTER), verdicts(List.of(saw("2", harm)), good));
         assertEquals(List.of(Verdict.BAD_IN_BOTH), verdicts(bad, bad));
@@ -81,17 +77,10 @@ class ComparisonTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "0.5.0,  script/page,  1 -> 2, INTENDED",
-        "0.10.0, script/page,  1 -> 2, INTENDED",
-        "0.4.0,  script/page,  1 -> 2, CHANGED",
-        "0.5.0,  script/other, 1 -> 2, CHANGED",
-        "0.5.0,  script/page,  1 -> 3, CHANGED"
-    })
-    void anEntryCoversOnlyItsOwnChange(String after, String caller, String change, Verdict expected) {
+    @CsvSource({"script/page,  1 -> 2, INTENDED", "script/other, 1 -> 2, CHANGED", "script/page,  1 -> 3, CHANGED"})
+    void anEntryCoversOnlyItsOwnChange(String caller, String change, Verdict expected) {
         assertEquals(
-                List.of(expected),
-                verdicts(List.of(saw("1")), List.of(saw("2")), new Intended(after, caller, change, "")));
+                List.of(expected), verdicts(List.of(saw("1")), List.of(saw("2")), new Intended(caller, change, "")));
     }
 
     @Test
@@ -105,14 +94,9 @@ class ComparisonTest {
     }
 
     @Test
-    void eachIntendedDifferenceHasItsLineInTheUpgradeNotes() {
-        String[] sections = Page.of("docs/upgrading.md").text().split("(?m)^## ");
+    void eachIntendedDifferenceHasItsLineInTheUpgradeSteps() {
         for (Intended entry : Intended.ALL) {
-            boolean isThere = Stream.of(sections)
-                    .filter(section -> section.startsWith("From " + entry.after() + "\n"))
-                    .flatMap(String::lines)
-                    .anyMatch(line -> line.contains(entry.line()));
-            assertTrue(isThere, entry::toString);
+            assertTrue(UpgradeSteps.have(entry.line()), entry::toString);
         }
     }
 }

@@ -114,7 +114,7 @@ class TwinsIT {
             List<Outcome> after = now.stream()
                     .filter(one -> one.client() == null || List.of(older, newer).contains(one.client()))
                     .toList();
-            for (Comparison.Finding finding : Comparison.of(name, older, old.get(older), after, Intended.ALL)) {
+            for (Comparison.Finding finding : Comparison.of(name, old.get(older), after, Intended.ALL)) {
                 String line = older.version() + " -> " + newer.version() + " " + finding;
                 System.out.println(line);
                 if (finding.verdict().fails()) {
