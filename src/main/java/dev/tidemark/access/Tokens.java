@@ -4,6 +4,7 @@ import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.event.text.WholeText;
+import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.event.time.TimeText;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -202,7 +203,7 @@ final class Tokens {
         if (isAbsent(value)) {
             return NEVER;
         }
-        String doubt = TimeText.warning(plain(value));
+        String doubt = PlausibleTimes.ANY.doubt(plain(value));
         if (doubt != null) {
             throw new IllegalArgumentException("expires: " + doubt);
         }

@@ -5,13 +5,13 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.JsonFields;
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.event.time.TimeText;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -44,28 +44,60 @@ final class LimitWarning {
         stream = StreamsCommand.one(client, name);
     }
 
-    /** Returns one sentence for each setting that removes events. Never fails: the change itself reports a wrong value, name or token. */
+    /**
+     * Returns one sentence for each setting that removes events, or may do so. A wrong value and a new stream
+     * get none, because the change itself deals with them.
+     */
     static List<String> of(TidemarkClient client, String name, Map<String, @Nullable Object> changes, long nowMs) {
-        List<String> warnings = new ArrayList<>();
-        if (LIMITS.stream().noneMatch(limit -> changes.get(limit.key()) != null)) {
-            return warnings;
+        Map<Setting, Long> limits = limitsIn(changes);
+        if (limits.isEmpty()) {
+            return List.of();
         }
+        LimitWarning check;
         try {
-            LimitWarning check = new LimitWarning(client, name, nowMs);
+            check = new LimitWarning(client, name, nowMs);
+        } catch (TidemarkException e) {
+            if (e.status() == 404) {
+                return List.of();
+            }
+            if (e.status() != 403) {
+                throw e;
+            }
+            return List.of("the token may not read the stream, so the events that a limit removes can't be counted");
+        }
+        List<String> warnings = new ArrayList<>();
+        limits.forEach((limit, value) -> {
+            String effect = check.effectOrDoubt(limit, value);
+            if (!effect.isEmpty()) {
+                warnings.add(limit.key() + "=" + changes.get(limit.key()) + " " + effect);
+            }
+        });
+        return warnings;
+    }
+
+    /** The limits that the changes set; empty if a value is wrong, because the server then refuses all. */
+    private static Map<Setting, Long> limitsIn(Map<String, @Nullable Object> changes) {
+        Map<Setting, Long> limits = new EnumMap<>(Setting.class);
+        try {
             for (Setting limit : LIMITS) {
                 Object written = changes.get(limit.key());
-                String effect = written == null ? "" : check.effect(limit, (Long) limit.read(written));
-                if (!effect.isEmpty()) {
-                    warnings.add(limit.key() + "=" + written + " " + effect);
+                if (written != null && limit.read(written) instanceof Long value && value != Units.NONE) {
+                    limits.put(limit, value);
                 }
             }
-            return warnings;
-        } catch (TidemarkException
-                | CommandFailure
-                | Problem
-                | IllegalArgumentException
-                | JsonFields.Malformed unknown) {
-            return warnings;
+            return limits;
+        } catch (IllegalArgumentException wrong) {
+            return Map.of();
+        }
+    }
+
+    private String effectOrDoubt(Setting limit, long value) {
+        try {
+            return effect(limit, value);
+        } catch (TidemarkException | CommandFailure | JsonFields.Malformed unknown) {
+            return "may remove events, which can't be counted now: " + unknown.getMessage();
+        } catch (IllegalArgumentException refusedByTheServerToo) {
+            return "";
         }
     }
 

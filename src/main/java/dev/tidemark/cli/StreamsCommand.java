@@ -11,6 +11,7 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.Setting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ final class StreamsCommand implements Runnable {
 
     private static final String PREFIX = "Only streams whose names begin with this.";
     private static final String SORT = "name (default), or size: the largest first, and a last line with the sum.";
-    private static final String YES = "Don't ask on a terminal before a limit removes events.";
+    private static final String YES = "Don't ask before a limit removes events. Needed without a terminal.";
 
     private final Terminal terminal;
 
@@ -215,12 +216,20 @@ final class StreamsCommand implements Runnable {
         print(stream + ": " + Problem.visible(String.join(" ", changes)) + "\n");
     }
 
-    /** Warns of the events that the settings remove, and asks for confirmation on a terminal. */
+    /** Names the events that the settings remove, and fails unless the user agrees to that. */
     private void announce(TidemarkClient client, String name, Map<String, @Nullable Object> settings, boolean yes) {
-        List<String> warnings = LimitWarning.of(client, name, settings, System.currentTimeMillis());
+        long nowMs = System.currentTimeMillis();
+        try {
+            Setting.refuseDoubtfulTimes(settings, nowMs);
+        } catch (Problem doubtful) {
+            throw CommandFailure.usage(doubtful.detail());
+        }
+        List<String> warnings = LimitWarning.of(client, name, settings, nowMs);
         warnings.forEach(warning -> terminal.note(name + ": " + warning));
-        if (!warnings.isEmpty() && !yes && !terminal.agrees("Change the settings? Removed events are gone for good.")) {
-            throw CommandFailure.refused("nothing was changed");
+        if (!warnings.isEmpty()
+                && !yes
+                && !(terminal.canAsk() && terminal.agrees("Change the settings? Removed events are gone for good."))) {
+            throw CommandFailure.refused("nothing was changed; --yes changes the settings");
         }
     }
 

@@ -4,9 +4,11 @@ import dev.tidemark.erase.Erasures;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.read.Seam;
+import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.List;
@@ -17,16 +19,18 @@ import org.slf4j.LoggerFactory;
 final class EraseRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(EraseRoutes.class);
     private final Erasures erasures;
+    private final Clock clock;
 
-    EraseRoutes(Erasures erasures) {
+    EraseRoutes(Erasures erasures, Clock clock) {
         this.erasures = erasures;
+        this.clock = clock;
     }
 
     void old(Exchange exchange, StreamName name) {
         Parameters parameters = Parameters.of(exchange.target.query(), List.of("before", "to"));
         String before = parameters.text("before");
         Long toMs = parameters.timeMs("to");
-        String doubt = parameters.doubtedTime("to");
+        String doubt = parameters.doubtedTime(PlausibleTimes.ofCutoff(clock.wallMs()), "to");
         if (doubt != null) {
             throw Problem.badParameter("to", doubt + " Nothing was erased");
         }

@@ -2,6 +2,7 @@ package dev.tidemark.http;
 
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.event.time.TimeText;
 import dev.tidemark.http.exchange.RequestTarget;
 import dev.tidemark.read.View;
@@ -185,10 +186,10 @@ public final class Parameters {
 
     /** Returns a warning for the first of these time parameters that is probably a mistake; null if none is. */
     @Nullable
-    String doubtedTime(String... names) {
+    String doubtedTime(PlausibleTimes plausible, String... names) {
         for (String name : names) {
             String value = text(name);
-            String doubt = value == null ? null : TimeText.warning(value);
+            String doubt = value == null ? null : plausible.doubt(value);
             if (doubt != null) {
                 return "Parameter '" + name + "': " + doubt;
             }

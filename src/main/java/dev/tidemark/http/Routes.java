@@ -72,7 +72,7 @@ final class Routes {
         append = new AppendRoute(backend, options, metrics, clock);
         read = new ReadRoutes(backend, members, follow, limits);
         router = Router.router(vertx);
-        StreamRoutes streams = new StreamRoutes(backend, members);
+        StreamRoutes streams = new StreamRoutes(backend, members, clock);
         HealthRoutes server = new HealthRoutes(vertx, backend.health(), files);
         ofStream(APPEND, Right.APPEND, "/events", append::handle, HttpMethod.POST);
         at("append_many", ManyRoute.PATH, new ManyRoute(backend, limits, metrics, clock)::handle, HttpMethod.POST);
@@ -88,7 +88,7 @@ final class Routes {
                 HttpMethod.POST);
         at("subscribe_many", "/v1/subscribe", follow::many, HttpMethod.GET, HttpMethod.POST);
         ofStream("event", Right.READ, "/events/[^/]*", compressed(this::event), HttpMethod.GET, HttpMethod.HEAD);
-        EraseRoutes erase = new EraseRoutes(backend.erasures());
+        EraseRoutes erase = new EraseRoutes(backend.erasures(), clock);
         ofStream("erase", Right.MANAGE, "/events", erase::old, HttpMethod.DELETE);
         plain("erase_event", Right.MANAGE, "/events/[^/]*", erase::event, HttpMethod.DELETE);
         ofStream("counts", Right.READ, "/counts", new CountsRoute(backend)::handle, HttpMethod.GET, HttpMethod.HEAD);

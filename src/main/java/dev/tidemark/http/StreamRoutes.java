@@ -20,6 +20,7 @@ import dev.tidemark.ingest.StreamInfo;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.spread.Spread;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.AsyncResult;
@@ -43,8 +44,10 @@ final class StreamRoutes {
     private final Ingest ingest;
     private final Reads reads;
     private final MemberRoutes members;
+    private final Clock clock;
 
-    StreamRoutes(Backend backend, MemberRoutes members) {
+    StreamRoutes(Backend backend, MemberRoutes members, Clock clock) {
+        this.clock = clock;
         this.backend = backend;
         this.members = members;
         ingest = backend.ingest();
@@ -156,7 +159,12 @@ final class StreamRoutes {
     }
 
     private void respond(Exchange exchange, int status, StreamInfo stream, @Nullable Collected progress) {
-        exchange.on(reads.seam(stream.id().name()), seam -> {
+        respond(exchange, status, stream, progress, reads.seam(stream.id().name()));
+    }
+
+    private void respond(
+            Exchange exchange, int status, StreamInfo stream, @Nullable Collected progress, Future<Seam> state) {
+        exchange.on(state, seam -> {
             JsonOut json = new JsonOut(1_536);
             identity(stream, json.ascii("{"));
             json.ascii(",\"settings\":").value(stream.settings().written());
@@ -178,11 +186,17 @@ final class StreamRoutes {
             if (settings.spread() > 1) {
                 members.owners(new Spread(stream.id(), settings.spread(), settings.acceptanceWindowMs() > 0), json);
             }
-            if (seam.newestFileBytes() > stream.settings().archiveMaxBytes()) {
+            if (hasExpired(stream)) {
+                json.ascii(",\"warning\":").string("expire_at has passed, so the stream is deleted");
+            } else if (seam.newestFileBytes() > stream.settings().archiveMaxBytes()) {
                 json.ascii(",\"warning\":").string(tooFewBytes(stream.settings(), seam.newestFileBytes()));
             }
             exchange.json(status, json.ascii("}"));
         });
+    }
+
+    private boolean hasExpired(StreamInfo stream) {
+        return stream.settings().expireAtMs() <= clock.wallMs();
     }
 
     private static String tooFewBytes(StreamSettings settings, long bytes) {
@@ -211,7 +225,18 @@ final class StreamRoutes {
                 // read other streams.
                 exchange.caller().require(Right.ADMIN);
             }
-            exchange.on(ingest.put(name, settings), put -> respond(exchange, put.created() ? 201 : 200, put.stream()));
+            Setting.refuseDoubtfulTimes(settings, clock.wallMs());
+            // A change that deletes the stream has succeeded. Its response has the stream's last state, and no 404.
+            Future<Seam> last = settings.get(Setting.EXPIRE_AT.key()) == null
+                    ? Future.succeededFuture()
+                    : reads.seam(name).otherwiseEmpty();
+            exchange.on(last.compose(known -> ingest.put(name, settings)), put -> {
+                if (last.result() != null && hasExpired(put.stream())) {
+                    respond(exchange, 200, put.stream(), null, last);
+                } else {
+                    respond(exchange, put.created() ? 201 : 200, put.stream());
+                }
+            });
         });
     }
 

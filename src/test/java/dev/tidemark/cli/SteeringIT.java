@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.cli.terminal.TimeArgument;
 import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +76,7 @@ class SteeringIT {
     }
 
     @Test
-    void aLimitThatRemovesEventsAsksOnlyOnATerminal() {
+    void aLimitThatRemovesEventsNeedsConsent() {
         fill("audit", 2_400, 48, 0);
         Run refused = run(new Run().onTerminal().input("n\n"), 1, "streams", "set", "audit", "event_max_age=6m");
         assertHas(refused.err(), "event_max_age=6m erases 2 events at once, all older than 6 minutes");
@@ -87,7 +89,12 @@ class SteeringIT {
         run(new Run().onTerminal(), 0, "streams", "create", "--yes", "audit", "event_max_age=30d");
         Waiting.await().until(() -> events("audit") == 2);
 
-        Run script = run("streams", "set", "audit", "event_max_age=6m");
+        for (String verb : List.of("set", "create")) {
+            Run unasked = run(new Run(), 1, "streams", verb, "audit", "event_max_age=6m");
+            assertHas(unasked.err(), "nothing was changed; --yes");
+            assertHas(run("streams", "show", "audit").out(), "\"event_max_age\": \"30d\"");
+        }
+        Run script = run("streams", "set", "audit", "event_max_age=6m", "--yes");
         assertEquals("audit: event_max_age=6m\n", script.out());
         assertHas(script.err(), "erases 1 event at once");
         Waiting.await().until(() -> events("audit") == 1);
@@ -108,11 +115,83 @@ class SteeringIT {
                 run(new Run().onTerminal().input("\n"), 1, "streams", "create", stream, setting)
                         .err(),
                 warning);
+        assertHas(run(new Run(), 1, "streams", "set", stream, setting).err(), warning);
         assertEquals(3, events(stream));
         assertEquals(
                 "",
                 run(new Run().onTerminal(), 0, "streams", "create", "new-" + stream, "expire_after=1h")
                         .err());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"20261209090735", "2026120909", "2612090907", "20261209", "202612090907", "30", "0"})
+    void aDoubtfulNumberRemovesAndSkipsNothing(String number) {
+        String stream = "doubt" + number;
+        fill(stream, 48, 24);
+        run("groups", "create", stream, "g");
+        String path = Api.stream(stream);
+        assertHas(run(new Run(), 2, "erase", stream, "--to", number, "--yes").err(), "is read as a Unix time");
+        assertEquals(
+                400,
+                api.send(api.request(path + "/events?to=" + number).DELETE()).status());
+        assertEquals(400, api.put(stream, "{\"expire_at\":" + number + "}").status());
+        assertEquals(400, api.put(stream, "{\"expire_at\":\"" + number + "\"}").status());
+        assertEquals(
+                400, api.put(stream + "-new", "{\"expire_at\":" + number + "}").status());
+        assertEquals(404, api.get(path + "-new").status());
+        assertHas(
+                run(new Run(), 2, "streams", "set", stream, "expire_at=" + number, "--yes")
+                        .err(),
+                "is read as a Unix time");
+        assertHas(run(new Run(), 2, "groups", "move", stream, "g", number).err(), "is read as a Unix time");
+        run(new Run(), 2, "groups", "create", stream, "h", "after=" + number);
+        assertFalse(run("streams", "show", stream).out().contains("expire_at"));
+        assertEquals(List.of(48, 24), new GroupAt(api, stream, "g").rest());
+    }
+
+    @Test
+    void aRedisGroupStartsAtNoNumberThatLiesYearsAhead() throws IOException {
+        fill("ahead", 48, 24);
+        run("groups", "create", "ahead", "g");
+        try (RespSocket redis = new RespSocket(RESP_PORT)) {
+            for (String command : List.of(
+                    "XGROUP SETID ahead g 20261209090735",
+                    "XGROUP CREATE ahead h 1798858396274000",
+                    "XCLAIM ahead g a 0 1-1 LASTID 20261209090735")) {
+                assertHas(redis.line(command), "-ERR ");
+            }
+            assertHas(redis.line("XGROUP CREATE ahead now " + System.currentTimeMillis()), "OK");
+            assertHas(redis.line("XGROUP CREATE ahead written 20261209090735-0"), "OK");
+        }
+        assertEquals(List.of(48, 24), new GroupAt(api, "ahead", "g").rest());
+    }
+
+    @Test
+    void realTimesRemoveEventsAndTheCommandNamesTheMoment() {
+        fill("real", 96, 72, 48, 24);
+        Instant bound = Instant.now().minus(Duration.ofHours(80)).truncatedTo(ChronoUnit.SECONDS);
+        String moment = TimeArgument.print(bound.toEpochMilli());
+        Run asked = run(new Run().onTerminal().input("y\n"), 0, "erase", "real", "--to", "" + bound.getEpochSecond());
+        assertHas(asked.err(), "Erase 1 event of 'real' before " + moment + " for good?");
+        assertEquals("real: 1 event erased, before " + moment + "\n", asked.out());
+        run(
+                "erase",
+                "real",
+                "--yes",
+                "--to",
+                "" + bound.plus(Duration.ofDays(1)).toEpochMilli());
+        run("erase", "real", "--yes", "--to", "30h");
+        assertEquals(1, events("real"));
+        run("erase", "real", "--yes", "--to", "2612-09-09");
+        assertEquals(0, events("real"));
+
+        String stream = "real";
+        assertEquals(200, api.put(stream, "{\"expire_at\":4102444800}").status());
+        assertHas(run("streams", "show", "real").out(), "2100-01-01T00:00:00Z");
+        assertEquals(
+                200,
+                api.put(stream, "{\"expire_at\":" + bound.toEpochMilli() + "}").status());
+        assertEquals(404, api.get(Api.stream(stream)).status());
     }
 
     @ParameterizedTest
@@ -182,7 +261,7 @@ class SteeringIT {
         assertHas(run("groups", "move", "times", "g", "2025-01-01").err(), "a date alone is UTC");
         assertEquals("", run("groups", "move", "times", "g", "earliest").err());
         for (String wrong : List.of("soon", "7", "20260131")) {
-            run(new Run(), 1, "groups", "move", "times", "g", wrong);
+            run(new Run(), wrong.equals("soon") ? 1 : 2, "groups", "move", "times", "g", wrong);
         }
         assertEquals(
                 "1\n",

@@ -59,22 +59,22 @@ public final class EraseCommand extends StreamCommand {
         String name = Arguments.stream(stream);
         // A server of 0.4.0 would mistake a cursor's floors for the bound.
         String bound = before == null ? bounds.get(0) : Cursor.withoutFloors(before);
-        Instant time = to == null ? null : Instant.ofEpochMilli(TimeArgument.parseStartMs("--to", to));
+        Instant time = to == null ? null : Instant.ofEpochMilli(TimeArgument.parseCutoffMs("--to", to));
+        String moment = time == null ? "" : " before " + TimeArgument.print(time.toEpochMilli());
         ReadRange range = time == null
                 ? ReadRange.all().parameter("before", bound)
                 : ReadRange.all().parameter("to", time.toString());
         String events = id == null
                 ? server.ask(client -> count(client, name, range.takingGaps(gap -> {})))
                 : yes ? "1 event" : server.ask(client -> existing(client, name, bound));
-        if (!yes
-                && !(terminal.canAsk()
-                        && terminal.agrees("Erase " + events + " of '" + Problem.visible(name) + "' for good?"))) {
-            throw CommandFailure.refused("nothing was erased; --yes erases " + events);
+        String question = "Erase " + events + " of '" + Problem.visible(name) + "'" + moment + " for good?";
+        if (!yes && !(terminal.canAsk() && terminal.agrees(question))) {
+            throw CommandFailure.refused("nothing was erased; --yes erases " + events + moment);
         }
         Erased erased = server.ask(client -> id != null
                 ? client.erase(name, bound)
                 : time == null ? client.eraseBefore(name, bound) : client.eraseBefore(name, time));
-        terminal.print(stream + ": " + events + " erased\n");
+        terminal.print(stream + ": " + events + " erased" + (time == null ? "" : "," + moment) + "\n");
         terminal.flush();
         if (events.equals(NO_EVENTS)) {
             terminal.note("if retention has pruned events before that bound, the request is recorded for them:"

@@ -37,9 +37,13 @@ public final class GroupStart {
 
     /** Converts a typed position for the server, and prints the moment that a time stands for. Any text that isn't a time is left for the server to check. */
     public static String of(String typed, String stream, ServerOptions server, Terminal terminal) {
+        if (typed.matches("\\d+") && server.ask(client -> isAdopted(client, stream))) {
+            return typed;
+        }
+        TimeArgument.refuseDoubtfulCutoff("after", typed);
         Long known = ofServer(typed);
         Long ms = known != null ? known : ofCommands(typed);
-        if (ms == null || (typed.matches("\\d+") && server.ask(client -> isAdopted(client, stream)))) {
+        if (ms == null) {
             return typed;
         }
         terminal.note("'" + typed + "' is " + TimeArgument.print(ms)
@@ -55,15 +59,11 @@ public final class GroupStart {
         }
     }
 
-    /**
-     * Parses a time in the forms of {@link TimeArgument}; null for other text. A number that is probably a count or a date without separators doesn't count as
-     * a time.
-     */
+    /** Parses a time in the forms of {@link TimeArgument}; null for other text. */
     private static @Nullable Long ofCommands(String typed) {
         try {
-            boolean isOdd = typed.matches("\\d{1,9}|\\d+-\\d+|-\\d+") || TimeText.warning(typed) != null;
-            return isOdd ? null : TimeArgument.parseStartMs("after", typed);
-        } catch (CommandFailure | Problem noTime) {
+            return TimeArgument.parseStartMs("after", typed);
+        } catch (CommandFailure noTime) {
             return null;
         }
     }

@@ -2,6 +2,7 @@ package dev.tidemark.cli.terminal;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.event.time.TimeText;
 import dev.tidemark.event.time.WrittenTime;
 import java.time.DateTimeException;
@@ -63,6 +64,23 @@ public final class TimeArgument {
         long ms = parseMs(option, text, now);
         boolean isToCome = ms > now.toInstant().toEpochMilli();
         return isToCome && hasNoDate(text) ? parseMs(option, text, now.minusDays(1)) : ms;
+    }
+
+    /**
+     * A time before which events are erased or skipped, in Unix milliseconds.
+     *
+     * @throws CommandFailure if it isn't a time, or is a {@linkplain PlausibleTimes doubtful number}
+     */
+    public static long parseCutoffMs(String option, String text) {
+        refuseDoubtfulCutoff(option, text);
+        return parseStartMs(option, text);
+    }
+
+    static void refuseDoubtfulCutoff(String option, String text) {
+        String doubt = PlausibleTimes.ofCutoff(System.currentTimeMillis()).doubt(text);
+        if (doubt != null) {
+            throw CommandFailure.usage(option + ": " + doubt + " Nothing was changed");
+        }
     }
 
     /**

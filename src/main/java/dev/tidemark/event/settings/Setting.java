@@ -3,9 +3,11 @@ package dev.tidemark.event.settings;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.event.time.TimeText;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -101,6 +103,23 @@ public enum Setting {
                     + Stream.of(values()).map(Setting::key).collect(Collectors.joining(", ")));
         }
         return setting;
+    }
+
+    /**
+     * Checks the times among the settings that a user has written.
+     *
+     * @throws Problem bad request, if one is a {@linkplain PlausibleTimes doubtful number}
+     */
+    public static void refuseDoubtfulTimes(Map<String, @Nullable Object> written, long nowMs) {
+        written.forEach((key, value) -> {
+            Setting setting = byKey(key);
+            String doubt = setting == null || setting.form != Form.TIME || value == null
+                    ? null
+                    : PlausibleTimes.ofDeadline(nowMs).doubt(value.toString());
+            if (doubt != null) {
+                throw Problem.badParameter(key, key + ": " + doubt + " Nothing was changed");
+            }
+        });
     }
 
     public String key() {

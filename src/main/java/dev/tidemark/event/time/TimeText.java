@@ -87,18 +87,8 @@ public final class TimeText {
         return checked(written.toMs(IN_UTC), trimmed) + (written.belowMs() ? 1 : 0);
     }
 
-    /** A warning for a whole number that probably is something else than a Unix time, such as 20260131 or 20260131120000; else null. */
-    public static @Nullable String warning(String text) {
-        String trimmed = text.strip();
-        if (!trimmed.matches("-\\d{1,13}|[1-9]\\d{3,8}|\\d{11,12}|\\d{14}|20[2-9]\\d(0[1-9]|1[0-2])[0-3]\\d[0-2]\\d")) {
-            return null;
-        }
-        return "'" + trimmed + "' is read as a Unix time: " + Instant.ofEpochMilli(parse(trimmed))
-                + ". Write a date as 2026-01-31, and a time as 2026-01-31T12:00:00Z.";
-    }
-
     /** Null if the text isn't a number. */
-    private static @Nullable Long unixOrNull(String text, RoundingMode rounding) {
+    static @Nullable Long unixOrNull(String text, RoundingMode rounding) {
         boolean whole = WHOLE.matcher(text).matches();
         if (!whole && !DECIMAL.matcher(text).matches()) {
             return null;

@@ -1,6 +1,7 @@
 package dev.tidemark.resp.command;
 
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.resp.protocol.ErrorReply;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
@@ -20,6 +21,7 @@ public record EntryId(long ms, long seq) {
     private static final EntryId FIRST = new EntryId(0, 0);
     private static final EntryId LAST = new EntryId(MAX, MAX);
     private static final Pattern FORM = Pattern.compile("\\+?(\\d+)(?:-\\+?(\\d+))?");
+    private static final Pattern BARE_TIME = Pattern.compile("[1-9]\\d{12,19}");
     private static final int LENGTH_MAX = 127;
 
     /** Most digits that always fit a long. */
@@ -58,6 +60,22 @@ public record EntryId(long ms, long seq) {
     public static EntryId exact(byte[] word) {
         EntryId plain = plainOrNull(word);
         return plain == null ? parse(word, 0, false) : plain;
+    }
+
+    /**
+     * Checks the id after which a group shall continue. A bare number is a time in milliseconds, and one that lies
+     * years ahead would make the group skip all events. A shorter number skips none.
+     */
+    public static byte[] plausibleStart(byte[] word, long nowMs) {
+        String text = new String(word, StandardCharsets.ISO_8859_1);
+        String doubt = BARE_TIME.matcher(text).matches()
+                ? PlausibleTimes.ofCutoff(nowMs).doubt(text)
+                : null;
+        if (doubt != null) {
+            throw ErrorReply.error("the id " + text + " lies years ahead, so the group would skip all entries."
+                    + " If that is meant, write " + text + "-0");
+        }
+        return word;
     }
 
     /** The fast path for ids as the server writes them; null for any other form. */

@@ -165,7 +165,7 @@ class PrunedErasuresIT {
                     .succeeded();
             assertEquals("s: 0 events erased\n", old.text());
             assertTrue(old.err().contains("the request is recorded"), old::err);
-            Command lower = Command.against(server.url(), "streams", "set", "s", "archive_max_bytes=64KiB");
+            Command lower = Command.against(server.url(), "streams", "set", "s", "archive_max_bytes=64KiB", "--yes");
             assertTrue(lower.err().contains("a long file may stay"), lower::err);
         }
     }

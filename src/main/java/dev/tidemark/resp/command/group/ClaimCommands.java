@@ -113,7 +113,9 @@ public final class ClaimCommands {
                 case "idle" -> givenMs = notNegative(clock.wallMs() - number(at));
                 case "time" -> givenMs = notNegative(number(at));
                 case "retrycount" -> deliveries = notNegative(number(at));
-                case "lastid" -> position = EntryId.exact(request.word(at + 1)).position();
+                case "lastid" ->
+                    position = EntryId.exact(EntryId.plausibleStart(request.word(at + 1), clock.wallMs()))
+                            .position();
                 default ->
                     throw ErrorReply.error("Unrecognized XCLAIM option '" + Commands.cut(request.text(at)) + "'");
             }

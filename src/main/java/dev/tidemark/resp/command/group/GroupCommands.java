@@ -62,10 +62,12 @@ public final class GroupCommands {
         return makesStream;
     }
 
-    private static Start start(Request request, Function<byte[], EntryId> parse) {
+    private Start start(Request request, Function<byte[], EntryId> parse) {
         return request.is(ARGUMENT, "$")
                 ? Start.LATEST
-                : Start.at(parse.apply(request.word(ARGUMENT)).position());
+                : Start.at(parse.apply(EntryId.plausibleStart(
+                                request.word(ARGUMENT), ports.clock().wallMs()))
+                        .position());
     }
 
     /** {@code XGROUP CREATE key group id [MKSTREAM] [ENTRIESREAD n]}. */
