@@ -915,6 +915,36 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/streams/{stream}/gap:
+    parameters:
+      - $ref: '#/components/parameters/stream'
+    post:
+      operationId: importGap
+      tags: [streams]
+      summary: Store the gap of an export at the end of its copy
+      description: |
+        Readers get a `lost` gap, and no later event gets an id in it. Needs the right `admin`, and a stream that takes imported ids.
+        Creates the stream. Does nothing if the stream has an event after `to`, or ends with the gap already.
+      parameters:
+        - name: from
+          in: query
+          description: The id before the gap. By default, and at most, the last event.
+          schema: {$ref: '#/components/schemas/EventId'}
+        - name: to
+          in: query
+          description: The last id that may be missing, not ahead of the clock. By default, and at least, the id after the last event.
+          schema: {$ref: '#/components/schemas/EventId'}
+      responses:
+        '204':
+          description: The gap is stored.
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/streams/{stream}/verify:
     parameters:
       - $ref: '#/components/parameters/stream'
@@ -3150,6 +3180,10 @@ components:
         group:
           description: The group that doesn't exist, in a stream that does.
           type: string
+        ahead_ms:
+          description: How far an imported id is ahead of the server's clock.
+          type: integer
+          format: int64
         expected_seq:
           description: The sequence number that the producer's next request must have.
           type: integer

@@ -177,6 +177,11 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     }
 
     @Override
+    public Future<Void> importGap(StreamName name, @Nullable Position from, @Nullable Position to) {
+        return call(name, shard -> shard.ingest().importGap(name, from, to));
+    }
+
+    @Override
     public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
         return reads(name).tail(name, n, view, bytesMax);
     }

@@ -96,6 +96,7 @@ final class Routes {
         ofMember("audit", Right.READ, "/audit", streams::audit, HttpMethod.GET, HttpMethod.HEAD);
         ofStored("fold", "/fold", streams::fold, HttpMethod.POST);
         ofStream("release", Right.ADMIN, "/release", streams::release, HttpMethod.POST);
+        ofStream("gap", Right.ADMIN, "/gap", streams::importGap, HttpMethod.POST);
         ofStored("verify", "/verify", new VerifyRoute(clock)::handle, HttpMethod.POST);
         BackupRoutes backup = new BackupRoutes(backend);
         ofStored("record", "/record", backup::record, HttpMethod.GET, HttpMethod.HEAD);

@@ -5,6 +5,8 @@ import dev.tidemark.access.Right;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.chunk.ByteScan;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.event.id.StreamName;
@@ -292,6 +294,25 @@ final class StreamRoutes {
             throw Problem.badParameter("id", "parameter 'id' is missing: the id of the entry that may be trimmed");
         }
         exchange.body.discard(() -> exchange.on(ingest.release(name, id), done -> exchange.empty(204)));
+    }
+
+    void importGap(Exchange exchange, StreamName name) {
+        Parameters parameters = Parameters.of(exchange.target.query(), List.of("from", "to"));
+        Position from = position(parameters, "from");
+        Position to = position(parameters, "to");
+        if (from != null && to != null && from.isAfter(to)) {
+            throw Problem.badParameter("to", "the gap ends before it begins");
+        }
+        exchange.body.discard(() -> exchange.on(ingest.importGap(name, from, to), done -> exchange.empty(204)));
+    }
+
+    private static @Nullable Position position(Parameters parameters, String name) {
+        String id = parameters.text(name);
+        try {
+            return id == null ? null : EventId.parse(id).position();
+        } catch (Problem wrong) {
+            throw wrong.with("parameter", name);
+        }
     }
 
     // ---- seam, audit, fold

@@ -1,5 +1,6 @@
 package dev.tidemark.ingest;
 
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -67,6 +68,9 @@ public interface Ingest extends Writes {
      * @param entry the id that Redis assigned
      */
     Future<Void> release(StreamName name, String entry);
+
+    /** See {@link dev.tidemark.stream.GapImports#importGap}. Creates the stream, as an append does. */
+    Future<Void> importGap(StreamName name, @Nullable Position from, @Nullable Position to);
 
     /**
      * The result of {@link #put}.

@@ -20,6 +20,7 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.Expiry;
+import dev.tidemark.stream.GapImports;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.RenewalErrors;
 import dev.tidemark.stream.Streams;
@@ -55,12 +56,13 @@ public final class StreamIngest implements Ingest {
     public StreamIngest(
             Streams streams,
             Appends appends,
+            GapImports gaps,
             BiFunction<LiveStream, Position, Future<Void>> archive,
             Limits limits,
             Workers workers,
             EventLoop.Current loops) {
         this.streams = streams;
-        this.writer = new StreamWriter(streams, appends, archive, limits, loops);
+        this.writer = new StreamWriter(streams, appends, gaps, archive, limits, loops);
         this.parser = new BodyParser(limits);
         this.limits = limits;
         this.bodies = new BodyReading(limits, workers);
@@ -277,6 +279,11 @@ public final class StreamIngest implements Ingest {
                             + "'; allowed is an id of Redis, such as 1718000000123-4");
         }
         return streams.release(stream, id);
+    }
+
+    @Override
+    public Future<Void> importGap(StreamName name, @Nullable Position from, @Nullable Position to) {
+        return writer.importGap(name, from, to);
     }
 
     private StreamInfo info(LiveStream stream) {

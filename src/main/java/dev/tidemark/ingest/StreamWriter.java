@@ -19,7 +19,9 @@ import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.Appends;
+import dev.tidemark.stream.GapImports;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -50,6 +52,7 @@ final class StreamWriter {
 
     private final Streams streams;
     private final Appends appends;
+    private final GapImports gaps;
     private final BiFunction<LiveStream, Position, Future<Void>> archive;
     private final Limits limits;
     private final EventLoop.Current loops;
@@ -59,11 +62,13 @@ final class StreamWriter {
     StreamWriter(
             Streams streams,
             Appends appends,
+            GapImports gaps,
             BiFunction<LiveStream, Position, Future<Void>> archive,
             Limits limits,
             EventLoop.Current loops) {
         this.streams = streams;
         this.appends = appends;
+        this.gaps = gaps;
         this.archive = archive;
         this.limits = limits;
         this.loops = loops;
@@ -173,15 +178,7 @@ final class StreamWriter {
      */
     private Future<AppendResult> store(LiveStream stream, Request request, int weight, int deletions) {
         ProducerRequest once = checkAck(stream, request);
-        if (stream.id().generation().isAdopted()) {
-            throw stream.readOnly();
-        }
-        if (stream.settings().isCollection()) {
-            throw BodyReading.storedNothing(new Problem(
-                    Problem.Kind.CONFLICT,
-                    "stream '" + stream.name() + "' is a collection; append to a stream whose name begins with '"
-                            + stream.settings().collect() + "'"));
-        }
+        checkWritable(stream);
         checkMember(stream, request);
         List<NewEvent> events = request.events();
         checkTypes(stream, events);
@@ -198,6 +195,45 @@ final class StreamWriter {
                 failure -> deletions > 0 && Problem.isNotFound(failure)
                         ? create(request).compose(made -> store(made, request, weight, deletions - 1))
                         : Future.failedFuture(failure));
+    }
+
+    private static void checkWritable(LiveStream stream) {
+        if (stream.id().generation().isAdopted()) {
+            throw stream.readOnly();
+        }
+        if (stream.settings().isCollection()) {
+            throw BodyReading.storedNothing(new Problem(
+                    Problem.Kind.CONFLICT,
+                    "stream '" + stream.name() + "' is a collection; append to a stream whose name begins with '"
+                            + stream.settings().collect() + "'"));
+        }
+    }
+
+    /** See {@link Ingest#importGap}. */
+    Future<Void> importGap(StreamName name, @Nullable Position from, @Nullable Position to) {
+        return streams.use(name)
+                .compose(known -> known == null ? streams.findOrCreate(name) : Future.succeededFuture(known))
+                .compose(stream -> {
+                    checkWritable(stream);
+                    return stream.open()
+                            .compose(opened -> archiveGaps(stream))
+                            .compose(archived -> gaps.importGap(stream, from, to));
+                });
+    }
+
+    /** Waits until the archive has the gaps that events follow. */
+    private Future<Void> archiveGaps(LiveStream stream) {
+        StreamSnapshot now = stream.snapshot();
+        if (now.losses().all().isEmpty()
+                || now.endsWithLoss()
+                || !stream.settings().arrivesInOrder()) {
+            return Future.succeededFuture();
+        }
+        return archived(stream, now.tail())
+                .compose(done -> done
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(
+                                Problem.unavailable(Problem.Stored.NO, "the gap before this one isn't archived yet")));
     }
 
     /**

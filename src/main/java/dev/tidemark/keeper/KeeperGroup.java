@@ -23,6 +23,7 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.Appends;
+import dev.tidemark.stream.GapImports;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.StripeTails;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * The keepers of a shard, each on an event loop. Assigns stripes to them by hash, and passes calls from any thread to
  * the loop that owns the stripe.
  */
-public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, StripeTails {
+public final class KeeperGroup implements Keepers, Appends, GapImports, FoldCallbacks, StripeTails {
     /** Pause before a request that found Redis full is tried again. */
     private static final long ROOM_RETRY_MS = 200;
 
@@ -150,6 +151,14 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
         // guarded() keeps the stream from expiring while the append is in progress.
         return ((KeeperStream) stream)
                 .life.guarded(callers, () -> sendToKeeper(stream, stripe, events, request, expectedEnd, order));
+    }
+
+    @Override
+    public Future<Void> importGap(LiveStream stream, @Nullable Position from, @Nullable Position to) {
+        KeeperStream kept = (KeeperStream) stream;
+        return kept.life.guarded(
+                callers,
+                () -> call(owner(stream, 0), keeper -> keeper.stripe(kept, 0).importGap(from, to)));
     }
 
     private Future<Appended> sendToKeeper(

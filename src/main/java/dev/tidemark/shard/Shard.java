@@ -591,7 +591,7 @@ public final class Shard {
     private Backend backend(Health health, Streams directory, Appends appends) {
         Workers parsing = parsers(vertx, machine.cores());
         StreamIngest ingest = new StreamIngest(
-                directory, appends, storage::awaitDurable, options.limits(), parsing, new VertxLoops(vertx));
+                directory, appends, keepers, storage::awaitDurable, options.limits(), parsing, new VertxLoops(vertx));
         ManyAppends many =
                 new ManyAppends(ingest::storePart, options.limits(), parsing, CallerContext.of(vertx), clock);
         return new Backend(

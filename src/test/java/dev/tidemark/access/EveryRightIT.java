@@ -79,6 +79,7 @@ class EveryRightIT {
             GET ~/audit read
             POST ~/fold admin
             POST ~/release admin
+            POST ~/gap admin
             POST ~/verify admin
             GET ~/record admin
             GET ~/segment admin

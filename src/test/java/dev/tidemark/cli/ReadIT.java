@@ -211,10 +211,12 @@ class ReadIT {
                 "{\"type\":\"gap\",\"from\":\"c1\",\"to\":\"c5\",\"reason\":\"expired\",\"earliest\":\"EVT6\",\"events\":4}",
                 event(6, "\"data\":6"),
                 END));
-        assertEquals(0, run.at(server, "read", "s", "--output", "data"));
+        assertEquals(1, run.at(server, "read", "s", "--output", "data"));
         assertEquals("6\n", run.out());
-        assertEquals(
-                "tidemark: gap: 4 events from c1 to c5 can't be given (expired); the earliest is EVT6\n", run.err());
+        assertEquals("""
+                tidemark: gap: 4 events from c1 to c5 can't be given (expired); the earliest is EVT6
+                tidemark: events are missing in 1 gap
+                """, run.err());
     }
 
     @Test

@@ -120,6 +120,11 @@ final class FakeIngest implements Ingest {
     }
 
     @Override
+    public Future<Void> importGap(StreamName name, Position from, Position to) {
+        return Future.failedFuture(Problem.noStream(name));
+    }
+
+    @Override
     public Future<Void> release(StreamName name, String entry) {
         return Future.failedFuture(Problem.notFound("no entry is held"));
     }

@@ -1,6 +1,7 @@
 package dev.tidemark.cli.append;
 
 import dev.tidemark.cli.history.ExportNotes;
+import dev.tidemark.cli.history.ExportedGap;
 import dev.tidemark.cli.logs.Follower;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -44,6 +46,10 @@ public final class AppendRun {
     private static final long OUTAGE_NS = 2_000_000_000L;
 
     private static final long REFUSED_PAUSE_MS = 2_000;
+    /** Longest lead of imported ids that is waited out. After a kill or a restore, a stream's ids are seconds ahead. */
+    private static final long AHEAD_MS_MAX = 300_000;
+
+    private static final long AHEAD_PAUSE_MS_MIN = 200;
     /** A gateway also sends 408 for a server that is slow to respond, so a batch is repeated once. */
     private static final int SLOW_TRIES = 2;
 
@@ -100,6 +106,8 @@ public final class AppendRun {
     private final List<Batch.Line> lines = new ArrayList<>();
 
     private long lineBytes;
+    private final ExportedGap gap = new ExportedGap();
+    private boolean hasWaitedForClock;
     /** The end of the summary, which reports the finish. */
     private String finished = "";
 
@@ -213,7 +221,11 @@ public final class AppendRun {
         try {
             for (byte[] line = input.next(); line != null; line = input.next()) {
                 byte[] sent = stepped(step, input.number(), line);
-                if (sent != null) {
+                if (sent == null) {
+                    gap.skipped(line);
+                } else if (rules.type().equals(Batch.ENVELOPES)) {
+                    takeEnvelope(input.number(), sent);
+                } else {
                     take(input.number(), sent);
                 }
                 if (key == null && !input.ready()) {
@@ -227,6 +239,7 @@ public final class AppendRun {
                 throw ended(CommandFailure.refused("stopped before the end of the input"));
             }
         }
+        storeGap(gap.atEnd());
         sendLines();
         advice.ended();
         finish();
@@ -242,18 +255,66 @@ public final class AppendRun {
         }
     }
 
+    private void takeEnvelope(long number, byte[] line) {
+        if (ExportNotes.isGap(line)) {
+            gap.add(number, line);
+        } else if (!rules.isLeftOut(line)) {
+            storeGap(gap.before(line));
+            take(number, line);
+        }
+    }
+
+    /**
+     * Stores the waiting lines, and then the gap of an export. If that fails, the run ends, because later events would
+     * hide the gap.
+     *
+     * @param query null if no gap is due
+     */
+    private void storeGap(@Nullable Map<String, String> query) {
+        if (query == null) {
+            return;
+        }
+        String refusal = "the gap of line " + gap.line() + " can't be stored: ";
+        if (key != null) {
+            throw ended(CommandFailure.refused(refusal + "--idempotency-key sends only one request"));
+        }
+        sendLines();
+        while (gap.line() > 0) {
+            begunNs = System.nanoTime();
+            try {
+                client.call("POST", query, "streams", producer.stream(), "gap").close();
+                gap.clear();
+            } catch (IOException bodyIsEmpty) {
+                gap.clear();
+            } catch (TidemarkException e) {
+                if (!waitsForClock(e)) {
+                    CommandFailure why = CommandFailure.of(e, client.toString(), line -> line);
+                    throw ended(new CommandFailure(why.exitCode(), refusal + why.message()));
+                }
+            }
+        }
+    }
+
+    /** Waits and returns true if an id was refused only because it is a little ahead of the server's clock. */
+    private boolean waitsForClock(TidemarkException refused) {
+        String ahead = String.valueOf(refused.field("ahead_ms"));
+        if (!ahead.matches("\\d{1,18}") || Long.parseLong(ahead) > AHEAD_MS_MAX) {
+            return false;
+        }
+        if (!hasWaitedForClock) {
+            hasWaitedForClock = true;
+            terminal.note("the next ids are " + ahead + " ms ahead of the server's clock; waiting for it");
+        }
+        Terminal.pause(Math.max(AHEAD_PAUSE_MS_MIN, Long.parseLong(ahead)));
+        return true;
+    }
+
     /** Adds a line to the next batch, and first sends that batch if it is full. */
     void take(long number, byte[] bytes) {
         if (rules.isLeftOut(bytes)) {
             return;
         }
         boolean isEnvelope = rules.type().equals(Batch.ENVELOPES);
-        if (isEnvelope && ExportNotes.isGap(bytes)) {
-            terminal.note(
-                    "line " + number + " says that the exported stream lacked events; the copy won't tell its readers: "
-                            + new String(bytes, StandardCharsets.UTF_8));
-            return;
-        }
         advice.see(bytes);
         Batch.Line line = new Batch.Line(
                 number, isEnvelope ? ExportNotes.withoutRedisId(bytes) : bytes, rules.allText(), headers);
@@ -536,7 +597,7 @@ public final class AppendRun {
                 if (e.type().equals(BODY_CHANGED) && producer.seq() == dividedSeq) {
                     throw new StoredBefore();
                 }
-                if (passesLoss(e)) {
+                if (passesLoss(e) || waitsForClock(e)) {
                     continue;
                 }
                 if (!waitsOut(e)) {

@@ -64,6 +64,7 @@ final class ConsumeRun implements Handler {
                 terminal.awaitWhileRead(worker.done());
             }
             worker.done().join();
+            printer.checkNoGap();
         } catch (Terminal.Closed | CommandFailure e) {
             worker.close();
             throw e;

@@ -10,6 +10,7 @@ import dev.tidemark.client.Tail;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,9 @@ final class EventPrinter {
     private @Nullable String stream;
 
     private long printed;
+    /** Written by the thread that prints, and read by the command's thread at the end. */
+    private final AtomicLong gaps = new AtomicLong();
+
     private boolean omitsFinish;
     private long printedMax = Long.MAX_VALUE;
 
@@ -60,7 +64,7 @@ final class EventPrinter {
     /**
      * Prints a range to its end.
      *
-     * @throws CommandFailure if the range was cut off, or isn't complete
+     * @throws CommandFailure if the range was cut off, isn't complete, or has a gap
      */
     void printAll(EventReader range) {
         try (range) {
@@ -81,6 +85,22 @@ final class EventPrinter {
             noteIncomparable(range.incomparable());
         }
         explainNoMatch();
+        checkNoGap();
+    }
+
+    boolean hasPassedGap() {
+        return gaps.get() > 0;
+    }
+
+    /** @throws CommandFailure if a gap was noted, so that a script doesn't take the output for all events */
+    void checkNoGap() {
+        if (hasPassedGap()) {
+            throw lacking(gaps.get());
+        }
+    }
+
+    static CommandFailure lacking(long gaps) {
+        return CommandFailure.refused("events are missing in " + (gaps == 1 ? "1 gap" : gaps + " gaps"));
     }
 
     /**
@@ -152,6 +172,7 @@ final class EventPrinter {
     }
 
     void note(Gap gap) {
+        gaps.incrementAndGet();
         String from = gap.from() == null ? "the start" : gap.from();
         String events = gap.events() == 0 ? "events" : gap.events() == 1 ? "1 event" : gap.events() + " events";
         String member = gap.member() == Gap.NO_MEMBER ? "" : " of member " + gap.member();

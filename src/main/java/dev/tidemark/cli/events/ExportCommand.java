@@ -20,10 +20,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -36,7 +39,8 @@ import picocli.CommandLine.Command;
         description = {
             "Print all events of a stream with their ids, one a line (NDJSON), as 'tidemark import' reads them.",
             "Events of adopted streams have Redis's id in 'redis_id', and get new ids in an import.",
-            "A line with 'gap' stands for events that are missing. A last line with 'finish' finishes the copy, too."
+            "A line with 'gap' stands for events that are missing, and makes the exit code 1.",
+            "A last line with 'finish' finishes the copy, too."
         })
 public final class ExportCommand extends StreamCommand {
     /** The most events that the server returns in a page. Large events end a page earlier. */
@@ -49,8 +53,11 @@ public final class ExportCommand extends StreamCommand {
     private static final List<String> KEPT_OF_FINISH = List.of("id", "time");
 
     private long printed;
-    /** Highest id that was printed, of an event or as the end of a gap. */
-    private String last = "";
+    /** The cursor of the last event that was printed; null before the first. */
+    private @Nullable String cursor;
+
+    /** The gaps that were printed, because the read of the provisional events may pass them again. */
+    private final Set<String> printedGaps = new HashSet<>();
 
     public ExportCommand(Terminal terminal) {
         super(terminal);
@@ -62,56 +69,85 @@ public final class ExportCommand extends StreamCommand {
         long unused = server.ask(failed -> printed > 0, client -> export(client, name));
         terminal.clearProgress();
         terminal.flush();
+        if (!printedGaps.isEmpty()) {
+            throw EventPrinter.lacking(printedGaps.size());
+        }
     }
 
     private long export(TidemarkClient client, String name) {
-        String tail = get(client, Map.of(), name, "seam").text("tail", "");
-        String after = null;
-        do {
-            after = page(client, name, after);
-            if (!terminal.outIsTerminal()) {
-                terminal.progress(() -> printed + " events");
-            }
-        } while (after != null);
-        // Ids of Redis have a dash. They don't sort as text, and their streams have no window.
-        if (tail.indexOf('-') < 0 && tail.compareTo(last) > 0) {
-            terminal.note("the newest events, up to " + tail
-                    + ", are left out: they are still in the stream's acceptance window");
+        JsonFields seam = get(client, Map.of(), name, "seam");
+        pages(client, name, "sealed", page -> print(client, name, page.array("events"), page.array("gaps")));
+        // Ids of Redis have a dash. They don't sort as text, and their streams have no provisional events.
+        String tail = seam.text("tail", "");
+        if (tail.indexOf('-') < 0 && tail.compareTo(seam.text("frontier", "")) > 0) {
+            printProvisional(client, name, tail);
         }
         return printed;
     }
 
-    /** Prints a page; returns the cursor for the next one, or null at the end. */
-    private @Nullable String page(TidemarkClient client, String name, @Nullable String after) {
-        Map<String, String> query = new TreeMap<>(Map.of("view", "sealed", "on_gap", "continue", "limit", PAGE_EVENTS));
-        if (after != null) {
-            query.put("after", after);
+    /** Reads the pages of a view, from the last printed event to the end. */
+    private void pages(TidemarkClient client, String name, String view, Consumer<JsonFields> reader) {
+        Map<String, String> query = new TreeMap<>(Map.of("view", view, "on_gap", "continue", "limit", PAGE_EVENTS));
+        String after = cursor;
+        JsonFields page;
+        do {
+            if (after != null) {
+                query.put("after", after);
+            }
+            page = get(client, query, name, "events");
+            reader.accept(page);
+            if (!terminal.outIsTerminal()) {
+                terminal.progress(() -> printed + " events");
+            }
+            after = page.text("next");
+        } while (after != null);
+        if (!page.isTrue("complete")) {
+            terminal.flush();
+            throw CommandFailure.refused(
+                    "the export isn't complete: the server can't read all events now; " + printed + " are exported");
         }
-        JsonFields page = get(client, query, name, "events");
-        List<byte[]> events = page.array("events");
-        Deque<byte[]> gaps = new ArrayDeque<>(page.array("gaps"));
+    }
+
+    /**
+     * Prints the rest of the events up to an id. Some aren't final, and come in the order of their arrival, or twice.
+     * An import needs them in the order of their ids. The server's limit for a window bounds their size.
+     */
+    private void printProvisional(TidemarkClient client, String name, String tail) {
+        Map<String, byte[]> events = new TreeMap<>();
+        List<byte[]> missing = new ArrayList<>();
+        pages(client, name, "live", page -> {
+            for (byte[] event : page.array("events")) {
+                String id = JsonFields.of(event).text("id", "");
+                if (id.compareTo(tail) <= 0) {
+                    events.put(id, event);
+                }
+            }
+            missing.addAll(page.array("gaps"));
+        });
+        print(client, name, List.copyOf(events.values()), missing);
+    }
+
+    private void print(TidemarkClient client, String name, List<byte[]> events, List<byte[]> missing) {
+        Deque<byte[]> left = new ArrayDeque<>(missing);
         for (byte[] event : events) {
-            while (!gaps.isEmpty() && isBefore(gaps.peek(), event)) {
-                printGap(gaps.remove());
+            while (!left.isEmpty() && isBefore(left.peek(), event)) {
+                printGap(left.remove());
             }
             terminal.print(envelope(event, () -> isNotice(client, name, event)));
             printed++;
         }
         if (!events.isEmpty()) {
-            reached(JsonFields.of(events.get(events.size() - 1)).text("id", ""));
+            cursor = JsonFields.of(events.get(events.size() - 1)).text("cursor");
         }
-        gaps.forEach(this::printGap);
-        return page.text("next");
-    }
-
-    private void reached(String id) {
-        last = id.compareTo(last) > 0 ? id : last;
+        left.forEach(this::printGap);
     }
 
     private void printGap(byte[] gap) {
-        reached(JsonFields.of(gap).text("to", ""));
-        terminal.print(ExportNotes.gap(gap) + "\n");
-        terminal.note("events are missing: " + new String(gap, StandardCharsets.UTF_8));
+        String text = new String(gap, StandardCharsets.UTF_8);
+        if (printedGaps.add(text)) {
+            terminal.print(ExportNotes.gap(gap) + "\n");
+            terminal.note("events are missing: " + text);
+        }
     }
 
     /** True if the gap begins below the event. Ids of Redis don't sort as text. */

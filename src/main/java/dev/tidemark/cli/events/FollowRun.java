@@ -52,7 +52,7 @@ final class FollowRun implements Subscriber {
      * Terminal.Closed}, or by a failure.
      *
      * @param earliest the start in a stream that is created meanwhile: all its events are new
-     * @throws CommandFailure if the server refuses, or was unreachable at the first try
+     * @throws CommandFailure if the server refuses, or was unreachable at the first try; at the finish, if there was a gap
      */
     void run(String stream, Follow from, Follow earliest) {
         if (follow(stream, from)) {
@@ -120,6 +120,7 @@ final class FollowRun implements Subscriber {
         try (Subscription subscription = server.subscribe(stream, from, this)) {
             terminal.awaitWhileRead(subscription.done());
             subscription.done().join();
+            printer.checkNoGap();
             return false;
         } catch (CompletionException e) {
             if (!everConnected && e.getCause() instanceof TidemarkException refused && refused.status() == 404) {

@@ -65,7 +65,10 @@ final class ManyTailsRun {
                         FollowRun run = new FollowRun(client, terminal, printer, waitLimit);
                         run.everResponded = everResponded;
                         run.onFailure = why -> note(why, printer, stopped);
-                        return many.add(stream, waiting, run).done().exceptionally(noted -> null);
+                        return many.add(stream, waiting, run)
+                                .done()
+                                .thenRun(() -> failed += printer.hasPassedGap() ? 1 : 0)
+                                .exceptionally(noted -> null);
                     })
                     .toArray(CompletableFuture<?>[]::new);
             CompletableFuture<Object> ended = CompletableFuture.anyOf(stopped, CompletableFuture.allOf(ends));

@@ -192,6 +192,7 @@ public final class TailCommand implements Runnable {
         if (!found.tail().complete()) {
             throw CommandFailure.refused(printer.incomplete(found.tail()));
         }
+        printer.checkNoGap();
     }
 
     private View view() {

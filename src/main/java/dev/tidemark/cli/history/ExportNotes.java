@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The parts of an export that describe the original stream, and that no other stream can store.
+ * The parts of an export that describe the original stream, and that aren't events.
  *
  * <pre>
  * {"redis_id":"5-1","data":{"n":"1"}}                            the id of an adopted event, as the envelope's first member
@@ -28,6 +28,11 @@ public final class ExportNotes {
     /** The line for a gap, without its end. */
     public static String gap(byte[] json) {
         return GAP + new String(json, StandardCharsets.UTF_8) + "}";
+    }
+
+    /** The line for a gap in a copy that has other ids than the export. */
+    static byte[] gapWithoutEnds() {
+        return (GAP + "{}}").getBytes(StandardCharsets.UTF_8);
     }
 
     public static boolean isGap(byte[] line) {

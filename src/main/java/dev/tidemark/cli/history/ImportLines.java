@@ -57,7 +57,7 @@ public final class ImportLines {
     /** The line as it is sent; null if the stream has its event already. */
     public byte @Nullable [] apply(long number, byte[] line) {
         if (ExportNotes.isNoEvent(line)) {
-            return line;
+            return byTime != null && ExportNotes.isGap(line) ? ExportNotes.gapWithoutEnds() : line;
         }
         if (byTime != null) {
             NewEvent event = byTime.next(number, line);

@@ -23,6 +23,7 @@ import dev.tidemark.keeper.stripe.StripeOpening;
 import dev.tidemark.keeper.stripe.VoidedOrdinals;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.StripeAppender;
+import dev.tidemark.stream.Loss;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -104,6 +105,38 @@ public final class EventNumbering {
         sequence = opened.sequence;
         packed = opened.packed;
         packedStored = packed;
+    }
+
+    /** Leaves the ids and the free ordinal of an imported loss unused. Nothing may be in flight. */
+    public void pass(Loss imported) {
+        if (imported.through().isAfter(mint.last())) {
+            reservation.used(mint.imported(imported.through()).ms());
+        }
+        nextOrdinal = Math.max(nextOrdinal, imported.ordinals().last() + 1);
+    }
+
+    /**
+     * The reason why the stream takes no gap that ends at a position; null if it does. As for imported ids, the stream
+     * needs a last event, and the position must not be ahead of the clock.
+     */
+    public @Nullable Problem refusalOfGap(@Nullable Position to) {
+        if (stream.memberProgress != null || stream.stripes() > 1 || memory.window() != null) {
+            return Problem.badRequest(
+                    "a gap can't be imported into a stream with several stripes or members, or an acceptance window");
+        }
+        return to == null || to.ms() <= context.clock.latestMs()
+                ? null
+                : withLead(
+                        new Problem(
+                                Problem.Kind.NONMONOTONIC,
+                                "the gap can't be imported: its end " + EventId.of(to) + " is ahead of the clock"),
+                        to);
+    }
+
+    /** Adds to a refusal how far an id is ahead of the clock, so that an import can wait for a short lead. */
+    private Problem withLead(Problem refusal, Position id) {
+        long aheadMs = id.ms() - context.clock.latestMs();
+        return aheadMs > 0 ? refusal.with("ahead_ms", aheadMs) : refusal;
     }
 
     /**
@@ -266,7 +299,7 @@ public final class EventNumbering {
         for (NewEvent event : events) {
             Position id = Objects.requireNonNull(event.importId()).position();
             if (!id.isAfter(last) || id.ms() > context.clock.latestMs()) {
-                return notImportable(event, id, last);
+                return withLead(notImportable(event, id, last), id);
             }
             last = id;
         }

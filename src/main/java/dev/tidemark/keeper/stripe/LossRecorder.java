@@ -51,6 +51,17 @@ final class LossRecorder {
         if (!isDue()) {
             return Future.succeededFuture();
         }
+        return awaitWrite();
+    }
+
+    /** Stores the loss of an import. Completes after the first try, and never fails. */
+    Future<Void> store(Loss imported) {
+        due = imported;
+        context.published.isStoringLoss = true;
+        return awaitWrite();
+    }
+
+    private Future<Void> awaitWrite() {
         Promise<Void> written = Promise.promise();
         awaited = written;
         write();

@@ -102,9 +102,12 @@ final class LossRules {
         for (EndRule rule : EndRule.values()) {
             through = Position.max(through, rule.through.apply(e));
         }
-        // A new or finished stream can't have lost its end. A position that isn't after the beginning of all ids means
-        // that no rule has applied.
-        if (e.stripe().isEndKnown() || !through.isAfter(EventId.BEGINNING)) {
+        // A new or finished stream can't have lost its end, but an import may have recorded a gap there.
+        if (e.stripe().isEndKnown()) {
+            through = recordedAtEnd(e);
+        }
+        // A position that isn't after the beginning of all ids means that no rule has applied.
+        if (!through.isAfter(EventId.BEGINNING)) {
             return Position.ZERO;
         }
         // Usually the evidence counts only if it points beyond e.newest(), the watermark or the key's newest entry. The

@@ -92,6 +92,12 @@ public final class StripeFrontier {
         reached(event.entry());
     }
 
+    /** Moves tail and frontier to the end of an imported loss, where an opening would put them. */
+    void endWith(Position lostThrough) {
+        tail = Position.max(tail, lostThrough);
+        pass(lostThrough);
+    }
+
     /** Moves the frontier of an adopted stream to the end of a loss. */
     void pass(Position lostThrough) {
         frontier = Position.max(frontier, lostThrough);

@@ -16,6 +16,7 @@ import dev.tidemark.keeper.memory.RefusalReason;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.StripeAppender;
+import dev.tidemark.stream.Loss;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -236,6 +237,35 @@ public final class StripeKeeper extends StripeOwner {
         if (state == State.OPEN && appender != null && queue.wantsHistory()) {
             queue.restoreHistory(appender, memory.watermark()).onComplete(restored -> guard(NONE, this::sendWaiting));
         }
+    }
+
+    @Override
+    public Future<Void> importGap(@Nullable Position from, @Nullable Position to) {
+        return open().compose(opened -> {
+            if (state != State.OPEN || !queue.isEmpty() || lossRecorder.isDue()) {
+                throw Problem.unavailable(Problem.Stored.UNKNOWN, "the stream's end isn't settled yet");
+            }
+            Problem refusal = numbering.refusalOfGap(to);
+            if (refusal != null) {
+                throw refusal;
+            }
+            Loss loss = ImportedLoss.of(memory, from, to);
+            if (loss == null) {
+                return Future.succeededFuture();
+            }
+            Finish finish = stream.finish();
+            if (finish != null) {
+                throw finish.refusal(stream.id());
+            }
+            numbering.pass(loss);
+            memory.endWith(loss);
+            Future<Void> tried = lossRecorder.store(loss);
+            keeper.watch(this);
+            return tried.compose(ended -> lossRecorder.isDue()
+                    ? Future.failedFuture(
+                            Problem.unavailable(Problem.Stored.UNKNOWN, "the stream's record lacks the gap so far"))
+                    : Future.succeededFuture());
+        });
     }
 
     // ---- responses ----

@@ -327,6 +327,20 @@ public final class StripeMemory {
     }
 
     /**
+     * Lets the stripe end with an {@link ImportedLoss}, and publishes that. Only one loss has a free ordinal, so the
+     * earlier ones, which are archived, become holes.
+     */
+    void endWith(Loss imported) {
+        losses = Losses.of(imported)
+                .and(losses.all().stream()
+                        .filter(loss -> !loss.ordinals().equals(imported.ordinals()))
+                        .map(loss -> loss.with(Loss.Kind.HOLE))
+                        .toList());
+        frontier().endWith(imported.through());
+        publish();
+    }
+
+    /**
      * Compares the losses with the stream's record. A loss that the record now contains changes from {@code FOUND},
      * known only to this process, to {@code RECORDED}.
      */

@@ -40,6 +40,11 @@ public abstract class StripeOwner {
 
     public abstract void append(PendingAppend append);
 
+    /** See {@link dev.tidemark.stream.GapImports#importGap}. */
+    public Future<Void> importGap(@Nullable Position from, @Nullable Position to) {
+        return Future.failedFuture(stream.readOnly());
+    }
+
     /** Reports that the connection to the live log is lost. */
     public void disconnected() {}
 

@@ -125,16 +125,7 @@ class BackupIT {
 
     @Test
     @Nightly
-    void anExportTellsOfEventsThatAreStillInTheWindow() {
-        assertEquals(
-                201,
-                second.api().put("window", "{\"acceptance_window\":\"5m\"}").status());
-        assertEquals(201, second.api().append("window", List.of("1")).status());
-        assertTrue(Command.against(second.api().url(), "export", "window")
-                .succeeded()
-                .err()
-                .contains("acceptance window"));
-        assertEquals(204, second.api().delete("window").status());
+    void anExportOfAWholeStreamHasNoNote() {
         assertEquals(
                 "", Command.against(SERVER.url(), "export", "empty").succeeded().err());
         assertEquals(
@@ -150,9 +141,9 @@ class BackupIT {
                 Stream.of("appended", "live_events", "fold_lag_ms")
                         .map(seam::getLong)
                         .toList());
-        String notes =
-                Command.against(second.url(), "export", "once").succeeded().err();
-        assertTrue(notes.contains("events are missing") && !notes.contains("acceptance window"), notes);
+        Command exported = Command.against(second.url(), "export", "once");
+        assertEquals(1, exported.exit());
+        assertTrue(exported.err().contains("events are missing"), exported::err);
         // LIVE, NEWEST and TOTAL of a stream that has only the gap.
         String[] empty = Command.against(second.url(), "streams", "--total").succeeded().lines().stream()
                 .filter(line -> line.startsWith("empty "))
@@ -169,7 +160,7 @@ class BackupIT {
                 "{\"events\":[{\"n\":0,\"data\":1}],\"next\":\"c\"}",
                 "away",
                 "{\"events\":[{\"n\":0,\"data\":2}",
-                "{\"events\":[{\"n\":0,\"data\":2}]}"));
+                "{\"events\":[{\"n\":0,\"data\":2}],\"complete\":true}"));
         HttpServer node = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         node.createContext("/", exchange -> {
             String answer = answers.remove();
@@ -268,10 +259,13 @@ class BackupIT {
         assertTrue(lines.stream().anyMatch(line -> "gap".equals(line.getString("type"))), lines::toString);
         assertEquals(lines, second.api().lines(events));
 
-        Command exported = Command.against(SERVER.url(), "export", ADOPTED).succeeded();
+        Command exported = Command.against(SERVER.url(), "export", ADOPTED);
+        assertEquals(1, exported.exit());
         Path file = Files.write(dir.resolve("readings.ndjson"), exported.out());
         Command.against(second.url(), "import", "imported", file.toString()).succeeded();
-        assertEquals(payloads(lines), payloads(second.api().lines(Api.stream("imported") + "/events")));
+        List<JsonObject> copied = second.api().lines(Api.stream("imported") + "/events");
+        assertEquals(payloads(lines), payloads(copied));
+        assertTrue(copied.stream().anyMatch(line -> "gap".equals(line.getString("type"))), copied::toString);
     }
 
     @Test
