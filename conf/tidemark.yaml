@@ -122,7 +122,7 @@ redis:
   # redis-cli -s DATA/redis/redis.sock. (--redis)
   url: none
   # An event is acknowledged only when so many replicas of that Redis have it, too. 0 to 10.
-  # auto: in a cluster all replicas, and 1 while another lags. Else 0.
+  # auto: all replicas, and 1 while another lags.
   replicas: auto
   # While there have been fewer replicas for 3 seconds:
   #   accept  events are acknowledged without replicas, and archived at once
@@ -136,7 +136,7 @@ redis:
   #   on    in any Redis; needs archive.blocks
   #   off   an entry for each event, for programs that read the live log in Redis
   pack: auto
-  # appendfsync of Tidemark's own Redis.
+  # appendfsync of Tidemark's own Redis, and the weakest that is accepted of an external one.
   #   always    an acknowledged event survives a power loss
   #   everysec  a power loss, or a kill of Redis, can take about the last second
   #   no        survives a kill of Redis; a power loss can take what the kernel hadn't written, often 30 seconds

@@ -27,6 +27,11 @@ public interface ClusterTable {
         return identify("");
     }
 
+    /** Fails with the reason if this Redis isn't safe for a cluster's events. Writes nothing. */
+    default Future<?> checkRedis() {
+        return Future.succeededFuture();
+    }
+
     /** Closes the connection. Later calls fail. */
     Future<Void> close();
 

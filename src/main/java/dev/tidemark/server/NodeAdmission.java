@@ -75,11 +75,12 @@ final class NodeAdmission {
     }
 
     /**
-     * Reads the cluster's id from Redis, with retries. The first call connects, which may time out on a busy machine
+     * Checks Redis, and reads the cluster's id from there, with retries. The first call connects, which may time out on a busy machine
      * while a new process still loads its classes.
      */
     private Future<String> knownId(ClusterTable table, int attempts) {
-        return table.id()
+        return table.checkRedis()
+                .compose(fit -> table.id())
                 .recover(failure -> attempts > 1
                                 && failure instanceof LiveLogException ofRedis
                                 && ofRedis.kind().retryable()

@@ -47,6 +47,9 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
 
     private static final int DIGEST_LENGTH = 10;
 
+    /** The second part of a run that has followed no other primary. */
+    private static final String NO_PRIMARY = "0".repeat(40);
+
     static boolean isCopy(String name) {
         return name.startsWith(PREFIX);
     }
@@ -101,6 +104,25 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
     public boolean hasMovedFrom(String run) {
         // Index 0 is the present run. Only the later entries are runs that were left.
         return !run.isEmpty() && runs.indexOf(digest(run)) > 0;
+    }
+
+    /**
+     * True if the shard has moved to a promoted replica since it used a run, and the present run doesn't descend from
+     * such a replica.
+     *
+     * @param written the run whose data the present one has; empty if it has none
+     */
+    public boolean hasFailedOverSince(String written, String present) {
+        return !written.isEmpty()
+                && !isOn(present)
+                && !isPromoted(digest(present))
+                && runs.stream()
+                        .takeWhile(later -> !process(later).equals(process(digest(written))))
+                        .anyMatch(ReservationCopy::isPromoted);
+    }
+
+    private static boolean isPromoted(String digest) {
+        return digest.contains("-") && !digest.endsWith("-" + digest(NO_PRIMARY));
     }
 
     /** The copy that follows this one. */

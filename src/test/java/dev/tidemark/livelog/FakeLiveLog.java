@@ -94,6 +94,12 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     public int replicas = 1;
     /** The number of those replicas that confirm no write, as beyond a partition. */
     public int stalled;
+
+    /** Further replicas, which still get their first copy. */
+    public int syncing;
+
+    /** True for an old primary, which no promotion concerns. */
+    boolean isFork;
     /** False if this server's clients get no majority of the Sentinels for it. */
     public boolean isElected = true;
     /** Number of times that all connections broke. */
@@ -342,6 +348,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         other.network = network;
         other.onAppend = onAppend;
         other.replicas = 0;
+        other.isFork = true;
         return other;
     }
 

@@ -172,7 +172,7 @@ public final class FakePrefix implements LiveLog {
 
         @Override
         public String run() {
-            return reported.hidesRun ? "" : present().runId();
+            return reported.hidesRun ? "" : present().runId() + "-" + (present().promoted() ? "c" : "0").repeat(40);
         }
 
         @Override
@@ -183,6 +183,11 @@ public final class FakePrefix implements LiveLog {
         @Override
         public int replicas() {
             return reported.hidesReplicas ? -1 : server.replicas;
+        }
+
+        @Override
+        public int attached() {
+            return reported.hidesReplicas ? -1 : server.replicas + server.syncing;
         }
 
         @Override
@@ -256,7 +261,7 @@ public final class FakePrefix implements LiveLog {
                 "noeviction",
                 reported.maxBytes,
                 reported.isFull ? reported.maxBytes : 0,
-                reported.wasReplica,
+                reported.wasReplica && !redis.isFork,
                 false,
                 List.of());
     }
@@ -449,7 +454,7 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public Future<Void> create(StreamId stream, int stripes, String description) {
-        return ifOurs(() -> redis.create(stream, stripes, description));
+        return counting(ifOurs(() -> redis.create(stream, stripes, description)));
     }
 
     @Override
@@ -474,7 +479,14 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public Future<Void> register(StreamId stream, String description) {
-        return run("register " + stream, () -> redis.register(stream, description));
+        return counting(run("register " + stream, () -> redis.register(stream, description)));
+    }
+
+    /** A shard's writes count the replicas, like its appends. */
+    private Future<Void> counting(Future<Void> write) {
+        return reported.holdsWrites && claim != null
+                ? write.compose(written -> claim.countReplicas(shared)).mapEmpty()
+                : write;
     }
 
     @Override

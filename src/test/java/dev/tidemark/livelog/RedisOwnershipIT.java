@@ -204,9 +204,20 @@ final class RedisOwnershipIT {
     }
 
     @Test
-    void aRedisThatForbidsConfigIsTakenWithAWarning() {
+    void aRedisThatForbidsInfoIsJudgedByItsConfiguration() {
+        try (RedisProcess redis = RedisProcess.start("--appendonly", "no", "--maxmemory-policy", "allkeys-lru")) {
+            assertEquals(List.of("OK"), redis.ask("ACL", "SETUSER", "default", "-info"));
+            String refusal = refusal(RealLiveLog.patient(redis.address()), OTHER);
+            assertTrue(refusal.contains("redis.allow_volatile") && refusal.contains("redis.allow_eviction"), refusal);
+        }
+    }
+
+    @Test
+    void aRedisThatForbidsConfigIsRefusedUnlessAWeakerFsyncIsAccepted() {
         try (RedisProcess redis = RedisProcess.start("--rename-command", "CONFIG", "")) {
-            RedisFacts facts = open(RealLiveLog.patient(redis.address()), OTHER, false);
+            RedisSettings settings = RealLiveLog.patient(redis.address());
+            assertTrue(refusal(settings, OTHER).contains("redis.fsync"));
+            RedisFacts facts = open(settings.withFsync("everysec"), OTHER, false);
             assertEquals(RedisFacts.UNKNOWN, facts.appendfsync());
             assertEquals(1, facts.warnings().size());
         }

@@ -386,12 +386,17 @@ class ReplicaScriptsTest {
     }
 
     @Test
-    void aRemovedReplicaIsForgottenIfAppendsDoNotNeedIt() throws Exception {
-        play(CLUSTER, ONE_REPLICA, s -> {
+    void aRemovedReplicaIsForgottenAfterAChangeOfTheSetting() throws Exception {
+        play(CLUSTER, FOLDERS + " redis.replicas=auto", s -> {
             s.world.redis.replicas = 2;
             begin(s);
             s.world.redis.replicas = 1;
             s.run(610_000);
+            String health = s.site.owner.backend().health().checks().toString();
+            assertTrue(health.contains("restart the nodes with another value of redis.replicas"), health);
+            s.settings.put("redis.replicas", "1");
+            s.killAndStart();
+            s.run(3_000);
             s.site.trouble(60_000);
             s.world.failingRequestsPercent = 100;
             s.run(10_000);
@@ -418,7 +423,7 @@ class ReplicaScriptsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aRunThatWasLeftIsRefusedUntilItRestartsOrTheClusterHasStopped(boolean stopsInOrder) throws Exception {
+    void aRunThatWasLeftIsRefusedUntilItIsEmptiedOrTheClusterHasStopped(boolean stopsInOrder) throws Exception {
         play(CLUSTER, ONE_REPLICA, s -> {
             begin(s);
             FakeLiveLog left = s.world.redis.fork();
@@ -438,6 +443,8 @@ class ReplicaScriptsTest {
             if (!stopsInOrder) {
                 left.restore(left.image());
                 left.restore(left.image());
+                assertFalse(s.world.time.runUntil(() -> back.serving(0) != null, 60_000));
+                left.restore(new FakeLiveLog().image());
                 s.runUntil("the shard is served", () -> back.serving(0) != null);
             }
             s.world.time.run(1_000);

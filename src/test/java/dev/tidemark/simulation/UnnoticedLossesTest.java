@@ -1,27 +1,21 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.simulation.LossSteps.AUTO;
+import static dev.tidemark.simulation.LossSteps.begin;
+import static dev.tidemark.simulation.LossSteps.recover;
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
-import dev.tidemark.ingest.AppendResult;
-import dev.tidemark.ingest.ProducerHeaders;
-import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.simulation.machine.DiskImage;
-import dev.tidemark.simulation.machine.World;
-import dev.tidemark.support.Seed;
-import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class UnnoticedLossesTest {
     private static final String NOTHING = "nothing";
-    private static final String AUTO = FOLDERS + " redis.replicas=auto";
 
     /** The one condition that a run leaves out. */
     private record Without(String condition) {
@@ -43,10 +36,7 @@ class UnnoticedLossesTest {
 
         /** @param event null if it wasn't acknowledged */
         void check(ShardScene s, String stream, Position event) {
-            ScriptedClient.Read read = s.has(stream) ? s.read(stream) : null;
-            boolean isSilent = event != null
-                    && (read == null || !(read.byId().containsKey(event) || History.liesIn(read.gaps(), event)));
-            assertEquals(!has(NOTHING), isSilent, () -> event + " in " + read);
+            assertEquals(!has(NOTHING), LossSteps.isSilent(s, stream, event), String.valueOf(event));
         }
     }
 
@@ -63,33 +53,6 @@ class UnnoticedLossesTest {
                 Stream.of(getClass().getDeclaredMethods())
                         .filter(method -> method.isAnnotationPresent(ParameterizedTest.class))
                         .count());
-    }
-
-    private static void begin(ShardScene s) throws IOException {
-        s.archive("s", "one");
-        s.run(15_000);
-        s.site.trouble(3_600_000);
-    }
-
-    private static Position tryAppend(ShardScene s, Owner at, String stream) {
-        Future<AppendResult> sent =
-                s.site.sendVia(at, "append", s.appending(stream, "application/json", "0", ProducerHeaders.NONE));
-        return at.await("an append", sent) ? sent.result().ids().get(0).position() : null;
-    }
-
-    private static void promote(ShardScene s, Runnable replica) {
-        replica.run();
-        s.world.redisReports.wasReplica = true;
-        s.world.redis.replicas = 1;
-        s.world.redis.stalled = 0;
-    }
-
-    /** Starts the next owner, or gives the living one time to repair Redis. */
-    private static void recover(ShardScene s, boolean isDead) throws IOException {
-        if (isDead) {
-            s.start();
-        }
-        s.run(15_000);
     }
 
     // ---- events that aren't archived
@@ -137,86 +100,6 @@ class UnnoticedLossesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "no ROLE", "surplus", "promotion", "owner"})
-    void aReplicaThatCanNotBeCountedIsPromoted(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        World world = Seeds.newWorld(Seed.value());
-        world.redis.replicas = 2;
-        world.redisReports.hidesReplicas = run.has("no ROLE");
-        ShardScene.play(world, CLUSTER, run.has("surplus") ? AUTO : FOLDERS + " redis.replicas=2", s -> {
-            begin(s);
-            loseWithALaggingReplica(s, run);
-        });
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "just joined", "promotion", "owner"})
-    void aReplicaThatHasJustJoinedIsPromoted(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        ShardScene.play(CLUSTER, AUTO, s -> {
-            begin(s);
-            s.append("s", "reserves ids");
-            s.world.runUntil("beat", 2_000);
-            s.world.time.run(50);
-            s.world.redis.replicas = 2;
-            s.run(run.has("just joined") ? 0 : 1_500);
-            loseWithALaggingReplica(s, run);
-        });
-    }
-
-    private static void loseWithALaggingReplica(ShardScene s, Without run) throws IOException {
-        Runnable lagging = s.world.saveRedis();
-        s.world.redis.stalled = 1;
-        s.world.refusedWrites = "put s/.*seg";
-        Position event = tryAppend(s, s.site.owner, "s");
-        for (int left = 50; event == null && left > 0; left--) {
-            s.world.time.run(200);
-            event = tryAppend(s, s.site.owner, "s");
-        }
-        assertNotNull(event);
-        if (run.has("owner")) {
-            s.kill();
-        }
-        promote(s, run.has("promotion") ? lagging : s.world.saveRedis());
-        s.world.refusedWrites = "";
-        recover(s, run.has("owner"));
-        run.check(s, "s", event);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "ten minutes", "promotion", "stays"})
-    void aForgottenReplicaIsPromoted(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        World world = Seeds.newWorld(Seed.value());
-        world.redis.replicas = 2;
-        ShardScene.play(world, CLUSTER, AUTO, s -> {
-            begin(s);
-            Runnable gone = s.world.saveRedis();
-            s.world.redis.replicas = 1;
-            s.run(run.has("ten minutes") ? 620_000 : 20_000);
-            Owner old = s.site.owner;
-            if (run.has("promotion")) {
-                if (run.has("stays")) {
-                    stayWith(old, s.world.redis.fork(), 1);
-                }
-                promote(s, gone);
-                s.site.add();
-            }
-            s.world.time.run(30_000);
-
-            Position event = tryAppend(s, old, "s");
-            s.site.kill(old, false);
-            recover(s, true);
-            run.check(s, "s", event);
-        });
-    }
-
-    private static void stayWith(Owner node, FakeLiveLog primary, int replicas) {
-        primary.replicas = replicas;
-        node.machine.usePrimary(List.of(primary));
-    }
-
-    @ParameterizedTest
     @ValueSource(strings = {NOTHING, "within seconds", "Redis", "owner"})
     void aNewStreamIsLostWithRedisAndItsOwner(String leftOut) throws Exception {
         Without run = new Without(leftOut);
@@ -232,32 +115,6 @@ class UnnoticedLossesTest {
             if (run.has("Redis")) {
                 s.emptyRedis();
             }
-            recover(s, run.has("owner"));
-            run.check(s, "new", event);
-        });
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "setting", "promotion", "owner"})
-    void aNewStreamIsLostWithAReplicaThatWritesDoNotWaitFor(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        World world = Seeds.newWorld(Seed.value());
-        world.redis.replicas = 2;
-        ShardScene.play(world, CLUSTER, run.has("setting") ? FOLDERS + " redis.replicas=1" : AUTO, s -> {
-            begin(s);
-            s.append("s", "reserves ids");
-            s.world.runUntil("beat", 2_000);
-            s.world.time.run(50);
-            Runnable lagging = s.world.saveRedis();
-            s.world.redis.stalled = 1;
-            s.world.failingRequestsPercent = 100;
-            s.create("new", Map.of());
-            Position event = tryAppend(s, s.site.owner, "new");
-            if (run.has("owner")) {
-                s.kill();
-            }
-            s.world.failingRequestsPercent = 0;
-            promote(s, run.has("promotion") ? lagging : s.world.saveRedis());
             recover(s, run.has("owner"));
             run.check(s, "new", event);
         });
@@ -301,64 +158,7 @@ class UnnoticedLossesTest {
     }
 
     private static void sleepThroughATakeOver(ShardScene s, Without run, boolean isRejected) throws IOException {
-        Owner old = s.site.owner;
-        Owner next = s.site.add();
-        begin(s);
-        old.machine.pause();
-        if (isRejected) {
-            s.world.links.close(old.machine);
-        }
-        s.world.time.run(400);
-        Runnable older = s.world.saveRedis();
-        s.world.failingRequestsPercent = run.has("no tier") ? 100 : 0;
-        s.world.time.run(10_000);
-        Position event = tryAppend(s, next, "s");
-        s.site.kill(next, false);
-        (run.has("forgets") ? older : s.world.saveRedis()).run();
-        old.machine.wake();
-        s.world.time.run(10_000);
-        s.world.failingRequestsPercent = 0;
-        s.run(30_000);
-        run.check(s, "s", event);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "restart", "stays", "replicas"})
-    void aReplacedPrimaryRestartsAsAPrimary(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        ShardScene.play(CLUSTER, AUTO, s -> {
-            Owner old = s.site.owner;
-            s.site.add();
-            begin(s);
-            FakeLiveLog replaced = s.world.redis.fork();
-            if (run.has("stays")) {
-                stayWith(old, replaced, 0);
-            }
-            promote(s, s.world.saveRedis());
-            s.world.redis.replicas = run.has("replicas") ? 1 : 0;
-            s.world.time.run(20_000);
-            if (run.has("restart")) {
-                // A fake's run is the number of its restarts, and the first is that of the promoted replica.
-                replaced.restore(replaced.image());
-                replaced.restore(replaced.image());
-            }
-            s.world.refusedWrites = "put s/.*seg";
-            Position event = null;
-            for (int left = 150; event == null && left > 0; left--) {
-                s.world.time.run(200);
-                event = tryAppend(s, old, "s");
-            }
-            s.site.kill(old, false);
-            s.world.refusedWrites = "";
-            if (!run.has("replicas")) {
-                // The other node has noticed, and refuses its primary as one that the shard has left.
-                for (int restarts = 0; restarts < 3; restarts++) {
-                    s.world.saveRedis().run();
-                }
-            }
-            s.run(15_000);
-            run.check(s, "s", event);
-        });
+        run.check(s, "s", LossSteps.sleepThroughATakeOver(s, isRejected, !run.has("no tier"), run.has("forgets")));
     }
 
     @ParameterizedTest

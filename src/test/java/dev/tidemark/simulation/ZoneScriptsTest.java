@@ -189,17 +189,15 @@ class ZoneScriptsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            auto | 2 | false | ''
-            2    | 2 | false | ''
-            0    | 0 | false | ''
-            1    | 2 | false | Redis has 2 replicas, but appends wait for only 1 (redis.replicas)
-            0    | 1 | false | Redis has 1 replicas, but appends wait for only 0 (redis.replicas)
-            auto | 2 | true  | Redis doesn't allow ROLE
-            auto | 0 | false | paid requests to object storage
+            auto | 2 | ''
+            2    | 2 | ''
+            0    | 0 | ''
+            1    | 2 | Redis has 2 replicas, but appends wait for only 1 (redis.replicas)
+            0    | 1 | Redis has 1 replicas, but appends wait for only 0 (redis.replicas)
+            auto | 0 | paid requests to object storage
             """)
-    void healthNamesARisk(String wanted, int replicas, boolean hidesReplicas, String warning) throws Exception {
+    void healthNamesARisk(String wanted, int replicas, String warning) throws Exception {
         play(1, replicas, FOLDERS + " redis.replicas=" + wanted, s -> {
-            s.world.redisReports.hidesReplicas = hidesReplicas;
             s.run(2_000);
 
             String health = s.site.owner.backend().health().checks().toString();

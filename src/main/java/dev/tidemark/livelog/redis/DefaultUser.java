@@ -1,5 +1,6 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.livelog.LiveLogException;
 import io.vertx.core.Future;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
@@ -10,16 +11,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Checks the rights of Redis's default user, if Tidemark has another one. The writes of a script enter the append-only file as a
  * transaction. A restarting Redis checks that against the default user, even a disabled one, and silently drops the forbidden writes.
  */
 final class DefaultUser {
-    private static final Logger LOG = LoggerFactory.getLogger(DefaultUser.class);
-
     /** The writes of our scripts. Each line has a command, and the other names by which a rule can mean it. */
     private static final List<String> WRITES = List.of(
             "del @write @keyspace @slow",
@@ -65,27 +62,33 @@ final class DefaultUser {
 
     private DefaultUser() {}
 
-    /** The facts with a warning, if the default user lacks rights. There is none if Redis forbids {@code ACL GETUSER}. */
-    static Future<RedisFacts> warn(RedisFacts facts, RedisLink link) {
+    /**
+     * Fails if the default user lacks rights, unless the operator accepts that a restart of Redis loses events. Succeeds
+     * if Redis forbids {@code ACL GETUSER}.
+     */
+    static Future<Void> check(RedisFacts facts, RedisSettings.Safety safety, RedisLink link) {
         RedisAddress address = link.address();
-        if (!facts.aof() || address.user() == null || address.user().equals("default")) {
-            return Future.succeededFuture(facts);
+        if (!facts.aof()
+                || safety.allowVolatile()
+                || address.user() == null
+                || address.user().equals("default")) {
+            return Future.succeededFuture();
         }
         return link.sendIfAllowed(Request.cmd(Command.ACL).arg("GETUSER").arg("default"))
-                .map(user -> {
+                .compose(user -> {
                     List<String> denied = user == null
                             ? List.of()
                             : denied(rules(user), link.keys().prefix(), address.database());
-                    if (denied.isEmpty()) {
-                        return facts;
-                    }
-                    String warning = "at the start, Redis's default user lacked rights for Tidemark's keys ("
-                            + String.join(", ", denied)
-                            + "): a restart of Redis replays the append-only file as that user, and may drop acknowledged events;"
-                            + " configure 'user default off ~* &* +@all', or allow these commands to a default user that is on";
-                    LOG.warn("{}", warning);
-                    return facts.with(warning);
+                    return denied.isEmpty() ? Future.succeededFuture() : Future.failedFuture(refusal(denied));
                 });
+    }
+
+    private static LiveLogException refusal(List<String> denied) {
+        return new LiveLogException(
+                LiveLogException.Kind.REFUSED,
+                "Redis's default user lacks rights for Tidemark's keys (" + String.join(", ", denied)
+                        + "): a restart of Redis replays the append-only file as that user, and drops acknowledged events;"
+                        + " configure 'user default off ~* &* +@all', or allow these commands to a default user that is on");
     }
 
     /** The names of the writes that none of the rules allow for all keys of a prefix. */

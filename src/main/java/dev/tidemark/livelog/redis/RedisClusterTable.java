@@ -124,6 +124,11 @@ public final class RedisClusterTable implements ClusterTable {
         return setUnlessSet(settings.keys().cluster(), id);
     }
 
+    @Override
+    public Future<?> checkRedis() {
+        return use(open -> RedisFitness.check(open, settings, true));
+    }
+
     private Future<String> setUnlessSet(String key, String text) {
         return send(Scripts.eval(Scripts.CLAIM, key).arg("").arg(text)).map(Response::toString);
     }

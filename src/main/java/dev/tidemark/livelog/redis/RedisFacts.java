@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Facts that a Redis reports about itself. They decide whether that Redis is fit for Tidemark: 6.2 or newer, with an append-only file and without eviction.
- * Facts that Redis doesn't report (ACLs may forbid {@code INFO} and {@code CONFIG}) are accepted, with a warning.
+ * ACLs may forbid {@code INFO} and {@code CONFIG}. An unknown {@code appendfsync} counts as {@code everysec}, Redis's
+ * default. Other unknown facts are accepted, with a warning.
  *
  * @param product name and version for people, such as {@code Valkey 9.1.0}
  * @param version of Redis, such as {@code 6.2.11}; other products name one that they are compatible with
@@ -45,6 +46,9 @@ public record RedisFacts(
     /** A longer {@code cluster-node-timeout} gets a warning. */
     private static final long NODE_TIMEOUT_MS_MAX = 2_000;
 
+    /** The values of {@code appendfsync}, from the safest to the weakest. */
+    private static final List<String> FSYNCS = List.of("always", "everysec", "no");
+
     public RedisFacts {
         warnings = List.copyOf(warnings);
     }
@@ -60,12 +64,27 @@ public record RedisFacts(
     /** Asks a Redis for its facts. */
     static Future<RedisFacts> ask(RedisLink link) {
         Future<String> info = link.sendIfAllowed(Request.cmd(Command.INFO)).map(RedisFacts::text);
-        Future<String> fsync = link.sendIfAllowed(
-                        Request.cmd(Command.CONFIG).arg("GET").arg("appendfsync"))
-                .map(RedisFacts::text);
-        return info.compose(sections -> fsync.map(value -> of(sections, value)))
+        Future<String> fsync = setting(link, "appendfsync");
+        return info.compose(sections ->
+                        sections.isEmpty() ? askWithoutInfo(link, fsync) : fsync.map(value -> of(sections, value)))
                 .compose(facts ->
                         facts.cluster ? facts.withCluster(link) : VertxContexts.succeeded(link.context(), facts));
+    }
+
+    private static Future<String> setting(RedisLink link, String name) {
+        return link.sendIfAllowed(Request.cmd(Command.CONFIG).arg("GET").arg(name))
+                .map(RedisFacts::text);
+    }
+
+    /** Takes persistence and eviction from the configuration, in the words of {@code INFO}. */
+    private static Future<RedisFacts> askWithoutInfo(RedisLink link, Future<String> fsync) {
+        Future<String> aof = setting(link, "appendonly");
+        Future<String> policy = setting(link, "maxmemory-policy");
+        return Future.all(fsync, aof, policy).map(all -> {
+            String info = (aof.result().equals("no") ? "aof_enabled:0\n" : "")
+                    + (policy.result().isEmpty() ? "" : "maxmemory_policy:" + policy.result());
+            return of(info, fsync.result());
+        });
     }
 
     /** Adds warnings about settings of a Redis Cluster that make its failures longer or larger. */
@@ -133,7 +152,7 @@ public record RedisFacts(
                 // Redis remembers an earlier history if it was a replica that became the master.
                 !lines.getOrDefault("master_replid2", "").matches("0*"),
                 "1".equals(lines.get("cluster_enabled")) || "cluster".equals(lines.get("redis_mode")),
-                warnings(info.isEmpty(), lines, appendfsync));
+                warnings(version.equals(UNKNOWN), lines, appendfsync));
     }
 
     private static boolean hasAof(Map<String, String> lines) {
@@ -151,7 +170,7 @@ public record RedisFacts(
     private static List<String> warnings(boolean noInfo, Map<String, String> lines, String appendfsync) {
         List<String> warnings = new ArrayList<>();
         if (noInfo) {
-            warnings.add("Redis doesn't allow INFO: its version, persistence and eviction can't be checked");
+            warnings.add("Redis doesn't allow INFO: its version and its state can't be checked");
         }
         if (hasAof(lines) && appendfsync.isEmpty()) {
             warnings.add(
@@ -206,6 +225,17 @@ public record RedisFacts(
             reasons.add(
                     "Redis's appendonly is no, so that its restart loses events that aren't folded yet; allowed is yes;"
                             + " where that can't be had, as with some managed services, set redis.allow_volatile to take the loss");
+        }
+        String fsync = appendfsync.equals(UNKNOWN) ? "everysec" : appendfsync;
+        if (aof
+                && FSYNCS.indexOf(fsync) > FSYNCS.indexOf(settings.safety().fsync())
+                && !settings.safety().allowVolatile()) {
+            reasons.add((appendfsync.equals(UNKNOWN)
+                            ? "Redis doesn't allow CONFIG GET, so its appendfsync may lose acknowledged events; allow that (+config|get)"
+                            : "Redis's appendfsync is " + fsync
+                                    + ", which loses acknowledged events in a power loss; set it to "
+                                    + settings.safety().fsync())
+                    + ", or set redis.fsync to " + fsync + " to take the loss");
         }
         return reasons.isEmpty() ? null : String.join(". ", reasons);
     }

@@ -119,19 +119,18 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     private Future<RedisFacts> claim(RedisLink link, boolean takePrefix) {
-        return RedisFacts.ask(link).compose(facts -> {
-            String refusal = facts.refusal(settings);
-            if (refusal != null) {
-                return Future.failedFuture(new LiveLogException(Kind.REFUSED, refusal));
-            }
-            Future<Void> claimed = lease.renew(() -> takePrefix ? owner.take(link) : owner.checkFirst(link));
-            return claimed.recover(failure -> NeededCommands.explain(failure, link, replicas.areWanted()))
-                    .compose(ours -> {
-                        first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
-                        return NeededCommands.warn(facts, link, replicas.areWanted());
-                    })
-                    .compose(checked -> DefaultUser.warn(checked, link));
-        });
+        boolean waits = settings.safety().replicas() > 0;
+        return RedisFitness.check(link, settings, owner.isChosen())
+                .compose(facts -> lease.renew(() -> takePrefix ? owner.take(link) : owner.checkFirst(link))
+                        .recover(failure -> NeededCommands.explain(failure, link, waits))
+                        .compose(ours -> {
+                            first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
+                            // A single server's first append must not come before the first heartbeat's count.
+                            return !owner.isChosen() && settings.safety().waitsForAll()
+                                    ? replicas.count(replicasOf(link))
+                                    : Future.succeededFuture();
+                        })
+                        .compose(counted -> NeededCommands.warn(facts, link, waits)));
     }
 
     @Override

@@ -41,12 +41,18 @@ public record RedisSettings(
      *
      * @param allowVolatile {@code redis.allow_volatile}: accept a Redis without append-only file
      * @param allowEviction {@code redis.allow_eviction}: accept a Redis that evicts
+     * @param fsync {@code redis.fsync}: the weakest {@code appendfsync} that is accepted
      * @param replicas {@code redis.replicas}: number of replicas that must have an event before it is acknowledged
      * @param waitsForAll true if an event must also reach all other replicas, as long as none lags
      * @param refusesWithout {@code redis.replicas_missing}: true to refuse events while there are fewer
      */
     record Safety(
-            boolean allowVolatile, boolean allowEviction, int replicas, boolean waitsForAll, boolean refusesWithout) {}
+            boolean allowVolatile,
+            boolean allowEviction,
+            String fsync,
+            int replicas,
+            boolean waitsForAll,
+            boolean refusesWithout) {}
 
     public RedisSettings {
         keys = address.isCluster() ? keys.inOneSlot() : keys;
@@ -55,7 +61,7 @@ public record RedisSettings(
     /** The default settings. */
     public static RedisSettings of(RedisAddress address) {
         LiveLogKeys keys = new LiveLogKeys("tidemark");
-        Safety safety = new Safety(false, false, 0, false, false);
+        Safety safety = new Safety(false, false, "always", 0, false, false);
         return new RedisSettings(address, keys, safety, 3_000, 2_000, 5_000, 4_096, 64L << 20);
     }
 
@@ -68,11 +74,22 @@ public record RedisSettings(
     }
 
     public RedisSettings withAllowed(boolean volatileOnes, boolean evictingOnes) {
-        return with(new Safety(volatileOnes, evictingOnes, safety.replicas, safety.waitsForAll, safety.refusesWithout));
+        return with(new Safety(
+                volatileOnes, evictingOnes, safety.fsync, safety.replicas, safety.waitsForAll, safety.refusesWithout));
+    }
+
+    public RedisSettings withFsync(String weakest) {
+        return with(new Safety(
+                safety.allowVolatile,
+                safety.allowEviction,
+                weakest,
+                safety.replicas,
+                safety.waitsForAll,
+                safety.refusesWithout));
     }
 
     public RedisSettings withReplicas(int wanted, boolean waitsForAll, boolean refuses) {
-        return with(new Safety(safety.allowVolatile, safety.allowEviction, wanted, waitsForAll, refuses));
+        return with(new Safety(safety.allowVolatile, safety.allowEviction, safety.fsync, wanted, waitsForAll, refuses));
     }
 
     private RedisSettings with(Safety to) {

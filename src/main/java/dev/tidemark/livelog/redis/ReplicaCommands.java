@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 record ReplicaCommands(Function<Request, Future<@Nullable Response>> send, long silenceMsMax)
         implements Replicas.Commands {
+    private static final Pattern ATTACHED = Pattern.compile("(?m)^slave\\d+:(ip=[^,]*,port=[1-9]\\d*),");
+
     @Override
     public Future<@Nullable List<Connected>> connected() {
         // A primary responds with its role, its offset and its replicas.
@@ -34,6 +37,21 @@ record ReplicaCommands(Function<Request, Future<@Nullable Response>> send, long 
                     replica.get(0) + ":" + replica.get(1), replica.get(2).toLong()));
         }
         return all;
+    }
+
+    @Override
+    public Future<Integer> attached() {
+        return RedisLink.ifAllowed(send.apply(Request.cmd(Command.INFO).arg("replication")))
+                .map(info -> info == null ? -1 : attachedIn(info.toString()));
+    }
+
+    /** Counts each address once. A client without a port only fetches a copy, and can't be promoted. */
+    static int attachedIn(String info) {
+        return (int) ATTACHED.matcher(info)
+                .results()
+                .map(line -> line.group(1))
+                .distinct()
+                .count();
     }
 
     @Override

@@ -63,6 +63,10 @@ final class ReplicaWait {
 
     private void count() {
         int required = replicas.required();
+        // A replica that connects later gets the writes in its first copy.
+        if (replicas.mustNoticeAtOnce()) {
+            redis.attached().onSuccess(replicas::notice);
+        }
         new ReplicaCount(replicas, redis, required, replicas.waitMs(required))
                 .run()
                 .onComplete(done -> {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * WAIT}. All connections share what is known. Any thread. There are two degrees of trouble:
  *
  * <ul>
- *   <li>A replica <i>lags</i> if it lacks a write, or has disconnected. Any replica may be promoted, so a cluster with
- *       {@code redis.replicas: auto} waits for all that it has seen.
+ *   <li>A replica <i>lags</i> if it lacks a write, or has disconnected. Any replica may be promoted, so
+ *       {@code redis.replicas: auto} waits for all that it has seen, from the moment that they connect.
  *   <li>Replicas are <i>missing</i> if fewer than {@code redis.replicas} have confirmed for some seconds. Events are
  *       then acknowledged without any, or refused ({@code redis.replicas_missing}).
  * </ul>
@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A primary that is cut off lacks replicas too, and another node may write the same shard on its successor. So a
  * shard continues without a replica only while most Sentinels name its primary, and only once its {@link Witness} knows
  * of that.
+ *
+ * <p>A shard forgets a replica that is gone only if no second primary can come of it: in a Redis Cluster, once the
+ * Sentinels have forgotten it, or after the operator has changed {@code redis.replicas}. Without these, a replaced
+ * primary counts as such a replica too, because it may restart as a primary.
  *
  * <p>A replica that was late once is often late again. So several replicas count as <i>unsteady</i> until they have been
  * calm for some seconds. The witness keeps its record meanwhile, and appends wait only briefly for the last replica. Each
@@ -44,7 +48,7 @@ public final class Replicas {
     /** Time for which health names a slow replica. */
     private static final long NAMED_MS = 30_000;
 
-    /** Time after which a replica that has disconnected is taken for removed. */
+    /** Time after which a replica that has disconnected may be forgotten. */
     private static final long REMOVED_MS = 600_000;
 
     static final String CUT_OFF = "no majority of the Sentinels names this primary, which may be cut off";
@@ -61,12 +65,27 @@ public final class Replicas {
 
         /** True if events may be acknowledged without replicas. */
         boolean allowsAppends();
+
+        /** True while a next owner may find the promise that each replica has all events, even one that has just joined. */
+        default boolean vouchesForReplicas() {
+            return false;
+        }
+
+        /** True for a Redis Cluster, whose replaced primaries stop by themselves. */
+        default boolean hasOnePrimary() {
+            return false;
+        }
     }
 
     /** The commands of a connection that has just written. */
     interface Commands {
         /** The connected replicas; null if Redis doesn't report them. */
         Future<@Nullable List<Connected>> connected();
+
+        /** The number of replicas, with those that still get their first copy; negative if Redis doesn't report it. */
+        default Future<Integer> attached() {
+            return Future.succeededFuture(0);
+        }
 
         /** Waits at most {@code ms} for so many replicas to have all writes, and returns their number. */
         Future<Integer> waitFor(int replicas, long ms);
@@ -87,7 +106,9 @@ public final class Replicas {
         REFUSED
     }
 
-    private final int wanted;
+    /** {@code redis.replicas}; for {@code auto} 1 in a cluster, and otherwise 0. */
+    private final int configured;
+
     private final boolean waitsForAll;
     private final boolean refuses;
     private final boolean needsVote;
@@ -136,20 +157,26 @@ public final class Replicas {
     Replicas(RedisSettings.Safety safety, @Nullable Supplier<Sentinels.Findings> sentinels, Clock clock) {
         this.needsVote = sentinels != null;
         this.sentinels = sentinels == null ? () -> Sentinels.Findings.NONE : sentinels;
-        this.wanted = safety.replicas();
+        this.configured = safety.replicas();
         this.waitsForAll = safety.waitsForAll();
         this.refuses = safety.refusesWithout();
         this.clock = clock;
         confirmedNs = clock.monotonicNs();
     }
 
-    /** True if {@code redis.replicas} asks for any. */
+    /** True if {@code redis.replicas} asks for any that Redis has. */
     boolean areWanted() {
-        return wanted > 0;
+        return configured > 0 || waitsForAll;
     }
 
+    /** The number below which replicas are missing. With {@code auto}, a single server wants one once it has seen one. */
     int wanted() {
-        return wanted;
+        return waitsForAll ? Math.max(configured, Math.min(1, seen)) : configured;
+    }
+
+    /** {@code redis.replicas} as the operator has written it. */
+    public String setting() {
+        return waitsForAll ? "auto" : Integer.toString(configured);
     }
 
     /**
@@ -159,16 +186,21 @@ public final class Replicas {
     long waitMs(int replicas) {
         Long sinceNs = laggingSinceNs;
         boolean isBrief = sinceNs == null ? areUnsteady() : !hasPassed(sinceNs, WAIT_MS);
-        return isBrief && replicas > wanted ? BRIEF_WAIT_MS : WAIT_MS;
+        return isBrief && replicas > wanted() ? BRIEF_WAIT_MS : WAIT_MS;
     }
 
     /** The number of replicas that a write must reach now. */
     int required() {
-        return waitsForAll && !(isLagging() && mayGoOn()) ? all() : wanted;
+        return mustReachAll() && !(isLagging() && mayGoOn()) ? all() : wanted();
+    }
+
+    private boolean mustReachAll() {
+        Witness present = witness;
+        return waitsForAll || (present != null && present.vouchesForReplicas());
     }
 
     private int all() {
-        return Math.max(wanted, seen);
+        return Math.max(wanted(), seen);
     }
 
     /** True if appends may be acknowledged although a replica lacks them. */
@@ -194,12 +226,15 @@ public final class Replicas {
 
     /** Judges a write that the required replicas haven't confirmed. */
     Verdict judgeUnconfirmed() {
+        if (waitsForAll && all() == 0) {
+            return Verdict.DONE;
+        }
         // Asked once. Replicas that began to count as missing between two calls would let the write pass unchecked.
         if (areMissing()) {
             return refuses || !mayGoOn() ? Verdict.REFUSED : Verdict.DONE;
         }
         boolean isStuck =
-                wanted > 0 && hasPassed(laggingSinceNs, MISSING_MS) && (waitsForAll ? !mayGoOn() : mayBeCutOff());
+                wanted() > 0 && hasPassed(laggingSinceNs, MISSING_MS) && (mustReachAll() ? !mayGoOn() : mayBeCutOff());
         return isStuck ? Verdict.REFUSED : Verdict.WAITS;
     }
 
@@ -219,16 +254,17 @@ public final class Replicas {
 
     /**
      * True if a replica may lack acknowledged writes, and the shard records in the tier what a failover could lose. An
-     * operator may promote a spare, so that counts too.
+     * operator may promote a spare, so that counts too, as do replicas that appends never wait for.
      */
     public boolean needWitness() {
-        return haveWitness() && (isLagging() || !excused.spares().isEmpty());
+        return haveWitness()
+                && (isLagging() || areSurplus() || !excused.spares().isEmpty());
     }
 
     /** True if one of several replicas that appends wait for was late within the last seconds. */
     public boolean areUnsteady() {
         Long atNs = lateNs;
-        return waitsForAll && seen > wanted && atNs != null && !hasPassed(atNs, CALM_MS);
+        return waitsForAll && seen > wanted() && atNs != null && !hasPassed(atNs, CALM_MS);
     }
 
     /** Records that a replica has let {@link #WAIT_MS} pass. */
@@ -265,20 +301,53 @@ public final class Replicas {
         return seen;
     }
 
-    /** Forgets the replicas of the last run of Redis. */
-    public synchronized void forget() {
-        seen = 0;
+    /** Records a restart or failover of Redis. The other replicas may not follow, so they stay expected. */
+    public synchronized void afterMove() {
+        seen = expectedAfterMove(seen);
+        allSeenNs = clock.monotonicNs();
         lateNs = null;
         excused = ReplicaRanks.NONE;
     }
 
-    /** Adds the replicas that an earlier owner has seen on this run. */
-    public synchronized void expect(int replicas) {
-        seen = Math.max(seen, replicas);
+    /** One replica may be the primary now. The old primary takes its place, unless Redis keeps clients away from there. */
+    private int expectedAfterMove(int replicas) {
+        return needsVote || hasOnePrimary() ? Math.max(0, replicas - 1) : replicas;
+    }
+
+    /** True if a promotion can't leave this shard with two owners that don't know of each other. */
+    private boolean hasOnePrimary() {
+        Witness present = witness;
+        return present == null || present.hasOnePrimary();
+    }
+
+    /**
+     * Adds the replicas that an earlier owner has seen.
+     *
+     * @param hasMoved true if Redis has restarted or failed over since
+     */
+    public synchronized void expect(int replicas, boolean hasMoved) {
+        seen = Math.max(seen, hasMoved ? expectedAfterMove(replicas) : replicas);
         allSeenNs = clock.monotonicNs();
-        if (counted >= 0 && counted < replicas) {
+        if (counted >= 0 && counted < seen) {
             lag();
         }
+    }
+
+    /** Records that Redis has at least so many different replicas now. */
+    void notice(int replicas) {
+        if (replicas > seen) {
+            expectAtLeast(replicas);
+        }
+    }
+
+    private synchronized void expectAtLeast(int replicas) {
+        seen = Math.max(seen, replicas);
+        allSeenNs = clock.monotonicNs();
+    }
+
+    /** True if each write must look for a replica that has just joined. */
+    boolean mustNoticeAtOnce() {
+        return mustReachAll() && !isBlind;
     }
 
     /** Counts the replicas that have the writes of a connection. True if all have them. */
@@ -292,10 +361,23 @@ public final class Replicas {
     }
 
     private Future<Boolean> count(Commands redis, int assumed) {
-        return redis.connected().compose(all -> {
+        Future<Integer> attached = redis.attached();
+        Future<@Nullable List<Connected>> listed = redis.connected();
+        return Future.all(attached, listed).compose(responded -> {
+            List<Connected> all = listed.result();
             int connected = all == null ? -1 : all.size();
             isBlind = connected < 0;
-            int expected = expected(connected);
+            // A replica that has reconnected may be listed twice. Those that share an address show by their
+            // confirmations.
+            notice(
+                    all == null
+                            ? 0
+                            : (int) all.stream()
+                                    .map(Connected::address)
+                                    .distinct()
+                                    .count());
+            notice(attached.result());
+            int expected = Math.max(connected, expected(connected));
             int present = toWaitFor(connected < 0 ? Math.max(expected, assumed) : connected);
             Future<Integer> confirmed =
                     present == 0 ? Future.succeededFuture(0) : new ReplicaCount(this, redis, present, WAIT_MS).run();
@@ -312,7 +394,7 @@ public final class Replicas {
     /** A wait holds up its connection, so a stalled replica is waited for only now and then. */
     private synchronized int toWaitFor(int connected) {
         if (isLagging() && !hasPassed(allAskedNs, MISSING_MS)) {
-            return Math.min(connected, wanted);
+            return Math.min(connected, wanted());
         }
         allAskedNs = clock.monotonicNs();
         return connected;
@@ -321,11 +403,17 @@ public final class Replicas {
     private synchronized int expected(int connected) {
         // A primary that is cut off drops its replicas too. So only an owner that is known to be the last forgets one.
         boolean isLastOwner = mayGoOn() && (witness == null || !hasPassed(confirmedNs, MISSING_MS));
-        if (connected >= seen || (isLastOwner && hasPassed(allSeenNs, REMOVED_MS))) {
+        if (connected >= seen) {
+            allSeenNs = clock.monotonicNs();
+        } else if (isLastOwner && hasPassed(allSeenNs, REMOVED_MS) && mayForget(connected)) {
             seen = Math.max(0, connected);
             allSeenNs = clock.monotonicNs();
         }
         return all();
+    }
+
+    private boolean mayForget(int connected) {
+        return hasOnePrimary() || (needsVote && sentinels.get().replicas() == connected);
     }
 
     /** Records that the tier has just shown no later owner. */
@@ -344,7 +432,7 @@ public final class Replicas {
 
     /** True if the Sentinels should be asked now. A single server has no rival, so the replicas that it wants are enough. */
     private boolean isVoteDue() {
-        return needsVote && (counted < Math.max(1, wanted) || (isLagging() && (waitsForAll || haveWitness())));
+        return needsVote && (counted < Math.max(1, wanted()) || (isLagging() && (waitsForAll || haveWitness())));
     }
 
     private boolean mayBeCutOff() {
@@ -388,7 +476,8 @@ public final class Replicas {
      * @param asked the number that should have confirmed
      */
     void counted(int replicas, int asked) {
-        if (replicas >= wanted) {
+        notice(replicas);
+        if (replicas >= wanted()) {
             lackingSinceNs = null;
         } else if (lackingSinceNs == null) {
             lackingSinceNs = clock.monotonicNs() - TimeUnit.MILLISECONDS.toNanos(lackedMs());
@@ -435,12 +524,12 @@ public final class Replicas {
 
     /** The same for the replicas that the Sentinels may promote. */
     public boolean haveAllButSpares() {
-        return wanted > 0 && counted >= wanted && !isLagging() && !areUnsteady() && !areSurplus();
+        return configured > 0 && counted >= configured && !isLagging() && !areUnsteady() && !areSurplus();
     }
 
-    /** True if Redis has replicas that appends never wait for. */
+    /** True if Redis has replicas that appends never wait for, or may have some that it doesn't report. */
     private boolean areSurplus() {
-        return !waitsForAll && seen > wanted;
+        return isBlind || (!waitsForAll && seen > configured);
     }
 
     /** True if Redis has had too few replicas for some seconds. */
@@ -460,12 +549,12 @@ public final class Replicas {
 
     /** Describes the lack of replicas, from the first count that finds too few, even while writes still wait for them; otherwise empty. */
     String delay() {
-        return lackingSinceNs == null && !(isLagging() && required() > wanted) ? "" : lack();
+        return lackingSinceNs == null && !(isLagging() && required() > wanted()) ? "" : lack();
     }
 
     private String lack() {
         return "Redis has " + counted + " of "
-                + (counted < wanted ? wanted + " replicas (redis.replicas)" : all() + " replicas")
+                + (counted < wanted() ? wanted() + " replicas (redis.replicas)" : all() + " replicas")
                 + (mayBeCutOff() ? ", and " + (presentVote() == null ? UNASKED : CUT_OFF) : "")
                 + (isAllowed() ? "" : ", and object storage hasn't recorded that");
     }
@@ -477,9 +566,21 @@ public final class Replicas {
         }
         if (areMissing()) {
             return lack() + ": appends are acknowledged without them, and folded at once"
-                    + (witness != null && seen == 0 ? LONE : "");
+                    + (witness != null && seen == 0 ? LONE : removalHint());
         }
-        return hasPassed(laggingSinceNs, MISSING_MS) ? lack() + ": appends are acknowledged without the others" : "";
+        return hasPassed(laggingSinceNs, MISSING_MS)
+                ? lack() + ": appends are acknowledged without the others" + removalHint()
+                : "";
+    }
+
+    private synchronized String removalHint() {
+        if (hasOnePrimary() || !hasPassed(allSeenNs, REMOVED_MS)) {
+            return "";
+        }
+        return ". If a replica is gone for good, "
+                + (needsVote
+                        ? "send SENTINEL RESET to each Sentinel"
+                        : "restart the nodes with another value of redis.replicas");
     }
 
     /** A sentence for operators on replicas that were slow of late; empty if none was. */
@@ -502,15 +603,10 @@ public final class Replicas {
 
     /** A sentence for operators on replicas that appends may not wait for; empty if there are none. */
     public String risk() {
-        String loss = ". A failover can lose acknowledged events if their server fails or is cut off too";
-        if (areSurplus()) {
-            return "Redis has " + seen + " replicas, but appends wait for only " + wanted + " (redis.replicas)" + loss
-                    + "; set redis.replicas to " + (witness == null ? seen : "auto");
-        }
-        return isBlind && waitsForAll
-                ? "Redis doesn't allow ROLE, so its replicas can't be counted, and appends wait for only " + wanted
-                        + " (redis.replicas)" + loss
-                        + ", without a gap; allow ROLE, or set redis.replicas to the number of all replicas"
+        return !waitsForAll && seen > configured
+                ? "Redis has " + seen + " replicas, but appends wait for only " + configured
+                        + " (redis.replicas). A failover"
+                        + " can lose acknowledged events if their server fails or is cut off too; set redis.replicas to auto"
                 : "";
     }
 }

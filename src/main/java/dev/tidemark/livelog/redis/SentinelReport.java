@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param at the address at which the Sentinel was asked
  * @param id empty if the Sentinel doesn't report both itself and the others, which are empty then
- * @param primaryRun the primary's run id; empty if unknown
+ * @param primaryRun the run id of the process at the address {@code primary}; empty if unknown
  * @param quorum number of Sentinels that must agree on a failure of the primary; 0 if unknown
  */
 record SentinelReport(
@@ -62,11 +62,15 @@ record SentinelReport(
                     // Without its id, a Sentinel can't be found in the lists of the others, and would vote twice.
                     boolean isKnown = id.succeeded() && others.succeeded();
                     Map<String, String> fields = primary.succeeded() ? primary.result() : Map.of();
+                    // The leader of a failover names the new primary at once, but describes the old one until all
+                    // replicas follow.
+                    boolean isDescribed =
+                            (there.get(0) + ":" + there.get(1)).equals(fields.get("ip") + ":" + fields.get("port"));
                     return new SentinelReport(
                             at,
                             isKnown ? id.result() : "",
                             PrimaryLookup.at(there, at, redis),
-                            fields.getOrDefault("runid", ""),
+                            isDescribed ? fields.getOrDefault("runid", "") : "",
                             Integer.parseInt(fields.getOrDefault("quorum", "0")),
                             isKnown ? others.result() : List.of(),
                             replicas.succeeded() ? replicas.result() : List.of());

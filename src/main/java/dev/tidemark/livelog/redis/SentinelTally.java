@@ -157,6 +157,14 @@ final class SentinelTally {
                 : new Size(Math.max(latest.running(), running), latest.isConfirmed());
     }
 
+    /** The most replicas that a Sentinel knows. It keeps one that is gone until {@code SENTINEL RESET}. */
+    int replicas() {
+        return reports().stream()
+                .mapToInt(report -> report.replicas().size())
+                .max()
+                .orElse(-1);
+    }
+
     /** A replica is a spare only if no Sentinel would promote it. */
     ReplicaRanks ranks() {
         Set<String> spares = new TreeSet<>();

@@ -31,9 +31,10 @@ final class Sentinels {
      * The result of the last survey.
      *
      * @param warning sentences for operators; empty if all is well
+     * @param replicas the most that a Sentinel knows, connected or not; negative unless most Sentinels agree
      */
-    record Findings(String warning, ReplicaRanks ranks) {
-        static final Findings NONE = new Findings("", ReplicaRanks.NONE);
+    record Findings(String warning, ReplicaRanks ranks, int replicas) {
+        static final Findings NONE = new Findings("", ReplicaRanks.NONE, -1);
     }
 
     private final PrimaryLookup lookup;
@@ -87,7 +88,9 @@ final class Sentinels {
             boolean isElected = tally.elects(primary);
             learn(tally, isElected);
             Findings now = new Findings(
-                    String.join("; ", tally.warnings(primary)), isElected ? tally.ranks() : findings.ranks());
+                    String.join("; ", tally.warnings(primary)),
+                    isElected ? tally.ranks() : findings.ranks(),
+                    isElected ? tally.replicas() : -1);
             if (!now.warning().isEmpty() && !now.warning().equals(findings.warning())) {
                 LOG.warn("{}", now.warning());
             }

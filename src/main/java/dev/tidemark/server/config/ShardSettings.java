@@ -216,9 +216,11 @@ public final class ShardSettings {
         return RedisSettings.of(address)
                 .withKeys(new LiveLogKeys(prefix))
                 .withAllowed(get(ConfigurationKey.REDIS_ALLOW_VOLATILE), get(ConfigurationKey.REDIS_ALLOW_EVICTION))
+                .withFsync(get(ConfigurationKey.REDIS_FSYNC))
                 .withReplicas(
                         configuration.replicas(),
-                        configuration.isNode() && get(ConfigurationKey.REDIS_REPLICAS) < 0,
+                        configuration.textOrNull(ConfigurationKey.REDIS_URL) != null
+                                && get(ConfigurationKey.REDIS_REPLICAS) < 0,
                         get(ConfigurationKey.REDIS_REPLICAS_MISSING).equals("refuse"))
                 .withTimeouts(2_000, Math.toIntExact(get(ConfigurationKey.REDIS_COMMAND_TIMEOUT)), 5_000);
     }

@@ -18,7 +18,7 @@ import io.vertx.core.Future;
  * <ul>
  *   <li>The copy has a higher number than the reservation. Redis has then lost writes, and perhaps events.
  *   <li>The copy shows that the shard has <i>left</i> this run of Redis: an earlier owner has moved from it to another
- *       primary. This Redis is outdated, and the take-over fails.
+ *       primary. This Redis is outdated, even after a restart, and the take-over fails.
  *   <li>An earlier owner may still serve on another primary. The take-over then waits until that owner's lease is over.
  * </ul>
  *
@@ -30,6 +30,9 @@ final class CopyCheck {
     private final LiveLog liveLog;
     private final ReservationCopies copies;
     private final boolean isUnsafe;
+
+    /** True unless Sentinels or a Redis Cluster lead all nodes to the same primary. */
+    private final boolean hasFixedAddress;
 
     /** The reservation that Redis has. */
     private volatile LastReservation found = LastReservation.of("", "", 0);
@@ -49,7 +52,8 @@ final class CopyCheck {
      * @param isUnsafe {@code cluster.unsafe_takeover}: other owners' copies are still compared, but this owner stores
      *     none, never waits, and refuses no run
      */
-    CopyCheck(Machine machine, LiveLog liveLog, ReservationCopies copies, boolean isUnsafe) {
+    CopyCheck(Machine machine, LiveLog liveLog, ReservationCopies copies, boolean isUnsafe, boolean hasFixedAddress) {
+        this.hasFixedAddress = hasFixedAddress;
         this.machine = machine;
         this.liveLog = liveLog;
         this.copies = copies;
@@ -67,8 +71,8 @@ final class CopyCheck {
         return Future.all(reserved, run, redisMs).andThen(read -> {
             if (read.succeeded()) {
                 found = LastReservation.of(reserved.result(), run.result(), redisMs.result());
-                copies.follow(found);
                 beginCopiesIf(found.additions().isCopied());
+                copies.follow(found);
             }
         });
     }
@@ -114,7 +118,9 @@ final class CopyCheck {
     }
 
     private void refuseLeftRun(ReservationCopy newest) {
-        if (!isAfterStop && !isUnsafe && copies.isRefusedBy(newest)) {
+        if (!isAfterStop
+                && !isUnsafe
+                && (copies.isRefusedBy(newest) || (hasFixedAddress && found.isOfReplacedPrimary(newest)))) {
             isOnLeftRun = true;
             throw ReservationCopies.leftRun();
         }

@@ -25,6 +25,8 @@ record CopyState(int bits) {
          * reservation, which names the old run.
          */
         RECORDED,
+        /** A replica may have a reservation which says that all replicas have the events. */
+        VOUCHED,
         /** The shard may use a run that it has left. That is safe after a clean stop, until the first copy. */
         MAY_RETURN,
         /** The last reservation of a hand-over is numbered. */
@@ -59,6 +61,7 @@ record CopyState(int bits) {
     /** While the replicas are unsteady, a later unreplicated reservation that they all have stays recorded. */
     CopyState afterWrite(boolean isReplicated, boolean isCopied, boolean areUnsteady) {
         return with(Flag.RECORDED, !isReplicated && (isCopied || (is(Flag.RECORDED) && areUnsteady)))
+                .with(Flag.VOUCHED, isReplicated)
                 .with(Flag.FIRST_COPY_DUE, is(Flag.FIRST_COPY_DUE) && !isCopied);
     }
 

@@ -40,12 +40,19 @@ record LastReservation(Additions additions, String run, long redisMs) {
      * @param isUnchecked true if Redis may have lost events in a failover, and some of the writer's stripes hadn't
      *     reconnected yet to check that
      * @param replicas the highest number of Redis's replicas that the writer has seen on {@code run}
+     * @param setting the writer's {@code redis.replicas}; empty if unknown
      * @param run the run of Redis to which the reservation was written
      * @param replicatedOn the run ids of the replicas that have all acknowledged events, while a spare may lack some;
      *     otherwise empty. The reservation itself counts as unreplicated then
      */
     record Additions(
-            long number, boolean isCopied, boolean isUnchecked, int replicas, String run, List<String> replicatedOn) {
+            long number,
+            boolean isCopied,
+            boolean isUnchecked,
+            int replicas,
+            String setting,
+            String run,
+            List<String> replicatedOn) {
         /** Parses the fields. A damaged text yields defaults, because the start reports it elsewhere. */
         static Additions in(String text) {
             JsonObject json = parse(text);
@@ -54,6 +61,7 @@ record LastReservation(Additions additions, String run, long redisMs) {
                     Boolean.TRUE.equals(json.getValue("copied")),
                     Boolean.TRUE.equals(json.getValue("unchecked")),
                     json.getValue("replicas") instanceof Number replicas ? replicas.intValue() : 0,
+                    json.getValue("replicas_setting") instanceof String setting ? setting : "",
                     json.getValue("run") instanceof String run ? run : "",
                     json.getValue("replicated_on") instanceof JsonArray runs
                             ? runs.stream().map(String::valueOf).toList()
@@ -66,6 +74,7 @@ record LastReservation(Additions additions, String run, long redisMs) {
                     .put("copied", isCopied)
                     .put("unchecked", isUnchecked)
                     .put("replicas", replicas)
+                    .put("replicas_setting", setting)
                     .put("run", run);
             if (!replicatedOn.isEmpty()) {
                 json.put("replicated_on", new JsonArray(replicatedOn));
@@ -106,11 +115,24 @@ record LastReservation(Additions additions, String run, long redisMs) {
     }
 
     /**
-     * Number of replicas that the new owner must expect: as many as the previous one has seen, or 0 if the run has
-     * changed since. A replica that is disconnected now counts too, because it may still be promoted.
+     * Number of replicas that the previous owner has seen. One that is disconnected now counts too, because it may still
+     * be promoted. Another {@code redis.replicas} is the operator's request to count them anew.
      */
-    int replicas() {
-        return additions.run.equals(run) ? additions.replicas : 0;
+    int replicas(String setting) {
+        return additions.setting.isEmpty() || additions.setting.equals(setting) ? additions.replicas : 0;
+    }
+
+    /** True if Redis has restarted or failed over since the reservation was written. */
+    boolean hasMoved() {
+        return !additions.run.equals(run);
+    }
+
+    /**
+     * True if this Redis is a replaced primary that has restarted with its files, or a backup of one. An owner on the
+     * present primary doesn't check the tier while it has its replicas, and would miss a take-over here.
+     */
+    boolean isOfReplacedPrimary(ReservationCopy copy) {
+        return isOlderThan(copy) && copy.hasFailedOverSince(additions.run, run);
     }
 
     /** True if Redis has gone back, or is a replica that lagged. Redis gets each number before the tier does. */

@@ -46,7 +46,7 @@ public record LiveLogParts(
      * @param settings returns the client's settings for an address
      * @param takePrefix true to take the prefix over from another owner
      * @param memoryHighPercent use of its memory from which Redis counts as nearly full
-     * @param fsync applies only to the server's own Redis, as {@code maxmemory} does
+     * @param fsync configures the server's own Redis, as {@code maxmemory} does
      */
     public record Options(
             @Nullable RedisAddress address,

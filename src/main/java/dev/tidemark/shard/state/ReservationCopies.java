@@ -179,8 +179,9 @@ final class ReservationCopies implements Replicas.Witness {
      * Takes the numbering, the run and the number of replicas from the reservation that the start has found in Redis.
      */
     synchronized void follow(LastReservation found) {
-        liveLog.replicas().expect(found.replicas());
-        replicasWritten = found.replicas();
+        Replicas replicas = liveLog.replicas();
+        replicasWritten = found.replicas(replicas.setting());
+        replicas.expect(replicasWritten, found.hasMoved());
         number = found.additions().number();
         confirmedNumber = number;
         run = found.run();
@@ -246,9 +247,8 @@ final class ReservationCopies implements Replicas.Witness {
      */
     Future<Void> moveTo(String next) {
         synchronized (this) {
-            // The replicas of the old run don't count for the new one.
             if (!next.equals(run)) {
-                liveLog.replicas().forget();
+                liveLog.replicas().afterMove();
             }
             run = next;
             state = state.afterMove(
@@ -279,7 +279,7 @@ final class ReservationCopies implements Replicas.Witness {
         return new LiveLogException(
                 LiveLogException.Kind.NOT_NOW,
                 "the shard has gone on with another primary since it used this Redis. Let redis.url lead to that one,"
-                        + " or restart this Redis if it is the only primary");
+                        + " or restart this Redis without its data if it is the only primary");
     }
 
     // ---- reservations
@@ -310,7 +310,13 @@ final class ReservationCopies implements Replicas.Witness {
                 ? ranksWritten.promotable().stream().sorted().toList()
                 : List.of();
         return new LastReservation.Additions(
-                        number, hasBegun(), state.is(Flag.UNCHECKED), replicasWritten, run, replicatedOn)
+                        number,
+                        hasBegun(),
+                        state.is(Flag.UNCHECKED),
+                        replicasWritten,
+                        replicas.setting(),
+                        run,
+                        replicatedOn)
                 .addTo(text);
     }
 
@@ -341,6 +347,7 @@ final class ReservationCopies implements Replicas.Witness {
         // replicas before it is sent.
         if (isReplicated) {
             set(Flag.RECORDED, false);
+            set(Flag.VOUCHED, true);
         }
         Future<Long> redisMs = liveLog.timeMs().onSuccess(this::noteTime);
         return liveLog.reserveAndCount(numbered, mayCreate)
@@ -524,6 +531,16 @@ final class ReservationCopies implements Replicas.Witness {
         boolean haveChanged =
                 replicas.seen() != replicasWritten || !replicas.ranks().equals(replicas.excused());
         return state.isOutdated(replicas.isLagging(), haveChanged, replicas.haveAllButSpares(), isCutOff());
+    }
+
+    @Override
+    public boolean vouchesForReplicas() {
+        return state.is(Flag.VOUCHED);
+    }
+
+    @Override
+    public boolean hasOnePrimary() {
+        return isRedisCluster;
     }
 
     /**

@@ -464,7 +464,12 @@ public final class TakeOver {
                     () -> term,
                     data.path(),
                     Objects.requireNonNull(options.redis().address()).isCluster());
-            check = new CopyCheck(machine, liveLog, copies, ownership.isUnsafe());
+            check = new CopyCheck(
+                    machine,
+                    liveLog,
+                    copies,
+                    ownership.isUnsafe(),
+                    Objects.requireNonNull(options.redis().address()).lookup() == null);
         }
 
         /**

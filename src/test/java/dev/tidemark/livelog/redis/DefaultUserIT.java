@@ -2,8 +2,10 @@ package dev.tidemark.livelog.redis;
 
 import static dev.tidemark.livelog.LiveLogContract.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.RealLiveLog;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.process.RedisBinary;
@@ -63,12 +65,13 @@ final class DefaultUserIT {
     }
 
     @Test
-    void aDefaultUserWithoutOurRightsGetsAWarningAndTheDocumentedOneDoesNot() throws IOException {
+    void aDefaultUserWithoutOurRightsIsRefusedAndTheDocumentedOneIsNot() throws IOException {
         for (RedisBinary binary : List.of(RedisProcess.binary(), bundled())) {
             for (String rules : List.of("off", "off +@all", "off ~* +@all -@stream", "on nopass ~other:* +@all")) {
                 try (RedisProcess redis = start(binary, rules)) {
-                    String warned = warnings(redis).toString();
-                    assertTrue(warned.contains("user default off ~* &* +@all"), rules + ": " + warned);
+                    String refusal = assertThrows(LiveLogException.class, () -> warnings(redis), rules)
+                            .getMessage();
+                    assertTrue(refusal.contains("user default off ~* &* +@all"), rules + ": " + refusal);
                 }
             }
             for (String rules : documentedDefaults()) {

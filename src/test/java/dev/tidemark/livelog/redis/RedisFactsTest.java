@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A Redis that would lose events is refused with the setting's name, what it is, what is allowed, and what overrides it. */
 final class RedisFactsTest {
@@ -116,14 +118,27 @@ final class RedisFactsTest {
         assertRefused(facts("redis_mode:standalone", "redis_mode:cluster"), "cluster-enabled");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "always, always, true", "everysec, always, false", "no, always, false", "'', always, false",
+        "always, everysec, true", "everysec, everysec, true", "no, everysec, false", "'', everysec, true",
+        "always, no, true", "everysec, no, true", "no, no, true", "'', no, true"
+    })
+    void aWeakerFsyncThanTheSettingIsRefused(String appendfsync, String setting, boolean isTaken) {
+        RedisFacts facts = RedisFacts.of(GOOD, appendfsync);
+        String refusal = facts.refusal(AT_ONE.withFsync(setting));
+        assertEquals(isTaken, refusal == null, refusal);
+        assertTrue(isTaken || refusal.contains("set redis.fsync to " + (appendfsync.equals("no") ? "no" : "everysec")));
+        assertNull(refusal(facts, true, false));
+    }
+
     @Test
-    void whatRedisDoesNotTellIsAllowedWithAWarning() {
+    void whatRedisDoesNotReportGetsAWarning() {
         RedisFacts silent = RedisFacts.of("", "");
-        assertNull(refusal(silent, false, false));
+        assertRefused(silent, "+config|get");
         assertEquals(2, silent.warnings().size());
         assertEquals(RedisFacts.UNKNOWN, silent.appendfsync());
         RedisFacts lax = RedisFacts.of(GOOD, "everysec");
-        assertNull(refusal(lax, false, false));
         assertTrue(lax.warnings().toString().contains("everysec"));
         assertFalse(lax.syncsAlways());
     }

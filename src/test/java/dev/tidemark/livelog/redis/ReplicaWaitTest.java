@@ -34,6 +34,7 @@ class ReplicaWaitTest {
     private Deque<String> roles;
 
     private int confirming;
+    private int knownToSentinels = -1;
     private boolean isRecorded;
     private boolean isElected = true;
     private int reports;
@@ -67,12 +68,14 @@ class ReplicaWaitTest {
         confirming = (int) states[0].chars().filter(Character::isUpperCase).count();
     }
 
-    /** @param options any of {@code all}, {@code refuses}, {@code witness} and {@code sentinels} */
+    /** @param options any of {@code all}, {@code refuses}, {@code witness}, {@code onePrimary} and {@code sentinels} */
     private void start(int wanted, String options, String state) {
-        var safety =
-                new RedisSettings.Safety(false, false, wanted, options.contains("all"), options.contains("refuses"));
+        var safety = new RedisSettings.Safety(
+                false, false, "always", wanted, options.contains("all"), options.contains("refuses"));
         replicas = new Replicas(
-                safety, options.contains("sentinels") ? () -> new Sentinels.Findings("", ranks) : null, clock);
+                safety,
+                options.contains("sentinels") ? () -> new Sentinels.Findings("", ranks, knownToSentinels) : null,
+                clock);
         if (options.contains("witness")) {
             replicas.reportTo(new Replicas.Witness() {
                 @Override
@@ -83,6 +86,11 @@ class ReplicaWaitTest {
                 @Override
                 public boolean allowsAppends() {
                     return isRecorded;
+                }
+
+                @Override
+                public boolean hasOnePrimary() {
+                    return options.contains("onePrimary");
                 }
             });
         }
@@ -255,9 +263,11 @@ class ReplicaWaitTest {
             int wanted, String options, String state, boolean haveAll) {
         start(wanted, options, state);
         assertEquals(haveAll, replicas.haveAll());
-        assertEquals(wanted > 0, replicas.areWanted());
+        assertTrue(replicas.areWanted());
         assertEquals(
-                wanted == 1 && options.isEmpty(), replicas.risk().endsWith("set redis.replicas to 2"), replicas::risk);
+                wanted == 1 && options.isEmpty(),
+                replicas.risk().endsWith("set redis.replicas to auto"),
+                replicas::risk);
     }
 
     @Test
@@ -269,18 +279,31 @@ class ReplicaWaitTest {
         replicas.excuse(ranks);
         ranks = ReplicaRanks.NONE;
         assertTrue(!replicas.haveAll() && replicas.needWitness());
-        replicas.forget();
+        replicas.afterMove();
         assertTrue(replicas.haveAll());
-        assertEquals(0, replicas.seen());
+        assertEquals(1, replicas.seen());
     }
 
     @ParameterizedTest
-    @CsvSource({"true, true, 600000, 1", "true, true, 599999, 2", "false, true, 600000, 2", "true, false, 600000, 2"})
-    void onlyTheLastOwnerForgetsAReplicaThatHasLeft(boolean recorded, boolean isConfirmed, long awayMs, int seen) {
-        start(1, "all witness", "AB");
+    @CsvSource(delimiter = '|', textBlock = """
+            # options              | recorded | confirmed | missing ms | known to Sentinels | seen
+            all witness sentinels  | true     | true      | 600000     | 1  | 1
+            all witness sentinels  | true     | true      | 599999     | 1  | 2
+            all witness sentinels  | false    | true      | 600000     | 1  | 2
+            all witness sentinels  | true     | false     | 600000     | 1  | 2
+            all witness sentinels  | true     | true      | 600000     | 2  | 2
+            all witness sentinels  | true     | true      | 600000     | -1 | 2
+            all witness            | true     | true      | 600000     | 1  | 2
+            all witness onePrimary | true     | true      | 600000     | -1 | 1
+            """)
+    void onlyTheLastOwnerForgetsAReplicaThatCanNotBecomeASecondPrimary(
+            String options, boolean recorded, boolean isConfirmed, long awayMs, int known, int seen) {
+        start(1, options, "AB");
+        knownToSentinels = known;
         isRecorded = recorded;
         have("A");
         assertFalse(countAll());
+        replicas.voteUnlessAsked(() -> Future.succeededFuture(true));
         clock.advanceMs(awayMs);
         if (isConfirmed) {
             replicas.termConfirmed();
@@ -305,9 +328,9 @@ class ReplicaWaitTest {
     @Test
     void anEarlierOwnersReplicasAreExpected() {
         start(1, "all witness", "A");
-        replicas.expect(1);
+        replicas.expect(1, false);
         assertFalse(replicas.isLagging());
-        replicas.expect(2);
+        replicas.expect(2, false);
         assertEquals(Verdict.WAITS, replicas.judgeUnconfirmed());
         assertTrue(replicas.isLagging());
         assertEquals(2, replicas.required());
@@ -322,7 +345,46 @@ class ReplicaWaitTest {
         assertEquals(List.of(), waits);
         assertTrue(replicas.countForClaim(redis).result());
         assertEquals(List.of("1 500"), waits);
-        assertTrue(replicas.risk().contains("doesn't allow ROLE"));
+    }
+
+    @Test
+    void withoutRoleNoFailoverIsKnownToLoseNothing() {
+        start(1, "witness", "A");
+        assertTrue(replicas.haveAll() && !replicas.needWitness());
+        roles = null;
+        assertTrue(countAll());
+        assertTrue(!replicas.haveAll() && replicas.needWitness());
+    }
+
+    @Test
+    void aSingleServerWaitsForTheReplicasThatItHasSeen() {
+        start(0, "all", "");
+        assertEquals(Verdict.DONE, replicas.judgeUnconfirmed());
+        have("AB");
+        assertTrue(countAll());
+        assertEquals(2, replicas.required());
+        have("Ab");
+        assertEquals("DONE 500", settle());
+        assertEquals(1, replicas.required());
+        have("");
+        assertEquals("DONE 3500", settle());
+        assertTrue(replicas.areMissing());
+        clock.advanceMs(600_000);
+        assertTrue(countAll());
+        assertEquals("", replicas.trouble());
+    }
+
+    @Test
+    void aReplicaThatIsListedTwiceCountsOnce() {
+        start(1, "all witness", "Aa");
+        assertEquals(1, replicas.seen());
+        assertEquals(2, ReplicaCommands.attachedIn("""
+                connected_slaves:4
+                slave0:ip=10.0.0.2,port=6379,state=online,offset=7,lag=55
+                slave1:ip=10.0.0.2,port=6379,state=online,offset=9,lag=0
+                slave2:ip=10.0.0.3,port=6379,state=wait_bgsave,offset=0,lag=0
+                slave3:ip=10.0.0.4,port=0,state=send_bulk,offset=0,lag=0
+                """));
     }
 
     /** The replica b has confirmed, and has left. Its successor c has only an older offset that equals the spare's. */

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ReplicasTest {
     private final FakeClock clock = FakeClock.atStart();
     private final Replicas replicas =
-            new Replicas(new RedisSettings.Safety(false, false, 1, false, false), null, clock);
+            new Replicas(new RedisSettings.Safety(false, false, "always", 1, false, false), null, clock);
 
     @ParameterizedTest
     @CsvSource({"1500, 3000", "4000, 1000"})
@@ -45,7 +45,8 @@ class ReplicasTest {
             }
         };
         for (long waitedMs = 2_980; waitedMs <= 3_000; waitedMs++) {
-            Replicas refusing = new Replicas(new RedisSettings.Safety(false, false, 1, true, true), null, running);
+            Replicas refusing =
+                    new Replicas(new RedisSettings.Safety(false, false, "always", 1, true, true), null, running);
             refusing.counted(1, 1);
             refusing.counted(0, 1);
             clock.advanceMs(waitedMs);
@@ -59,8 +60,10 @@ class ReplicasTest {
     void onlyAClusterNeedsTheSentinelsWhileTheWantedReplicasConfirm(
             boolean isCluster, int confirming, boolean keepsConnection, Replicas.Verdict verdict) {
         Replicas two = new Replicas(
-                new RedisSettings.Safety(false, false, 1, isCluster, false), () -> Sentinels.Findings.NONE, clock);
-        two.expect(2);
+                new RedisSettings.Safety(false, false, "always", 1, isCluster, false),
+                () -> Sentinels.Findings.NONE,
+                clock);
+        two.expect(2, false);
         two.counted(2, 2);
         two.counted(confirming, 2);
         clock.advanceMs(3_000);
@@ -73,8 +76,8 @@ class ReplicasTest {
 
     private Replicas oneOfTwoLags() {
         Replicas two = new Replicas(
-                new RedisSettings.Safety(false, false, 1, true, false), () -> Sentinels.Findings.NONE, clock);
-        two.expect(2);
+                new RedisSettings.Safety(false, false, "always", 1, true, false), () -> Sentinels.Findings.NONE, clock);
+        two.expect(2, false);
         two.counted(1, 2);
         return two;
     }

@@ -131,4 +131,28 @@ class ReplicatedWritesIT {
         return Long.parseLong(
                 primary.ask("INFO", "replication").toString().replaceFirst("(?s).*,offset=(\\d+).*", "$1"));
     }
+
+    /** With {@code auto}, a single server waits for a replica that still gets its first copy, until that one counts as late. */
+    @Test
+    void aWriteNoticesAReplicaThatHasJustConnected() throws Exception {
+        Waiting.await()
+                .until(() -> primary.ask("INFO", "replication").toString().contains("state=online"));
+        real = new RealLiveLog(RealLiveLog.patient(primary.address()).withReplicas(0, true, false));
+        await(real.log().open(false));
+        appender = real.appender();
+        await(real.onLoop(() -> appender.create(stripe)));
+        await(real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(1, 1)))));
+        assertEquals(1, real.log().replicas().seen());
+
+        primary.ask("CONFIG", "SET", "rdb-key-save-delay", "100000000");
+        try (RedisProcess joining = RedisProcess.start("--replicaof", "127.0.0.1", "" + primary.port())) {
+            Waiting.await()
+                    .until(() -> primary.ask("INFO", "replication").toString().contains("port=" + joining.port()));
+            await(real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(2, 2)))));
+
+            assertEquals(2, real.log().replicas().seen());
+            assertTrue(real.log().replicas().isLagging());
+            joining.kill();
+        }
+    }
 }

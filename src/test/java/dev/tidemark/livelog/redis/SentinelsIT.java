@@ -234,4 +234,35 @@ class SentinelsIT {
         assertTrue(isElected());
         await(real.log().open(false));
     }
+
+    /** The leader of a failover names the promoted replica, and describes the old primary until all replicas follow. */
+    @Test
+    void theLeaderOfAFailoverDoesNotVoteForTheReplacedPrimary() throws Exception {
+        startPrimary();
+        String follow = "--replicaof 127.0.0.1 " + primaryPort;
+        RedisProcess promoted = RedisProcess.start(follow.split(" "));
+        resources.add(promoted);
+        RedisProcess stuck =
+                RedisProcess.start((follow + " --replica-priority 0 --rename-command SLAVEOF HIDDEN").split(" "));
+        resources.add(stuck);
+        for (RedisProcess replica : List.of(promoted, stuck)) {
+            Waiting.await().until(() -> replica.ask("INFO").toString().contains("master_link_status:up"));
+        }
+        addSentinel("");
+        addSentinel("");
+        RedisProcess leader = sentinels.get(0);
+        // The second Sentinel never hears of the failover.
+        for (RedisProcess server : List.of(sentinels.get(1), promoted, stuck, (RedisProcess) resources.get(0))) {
+            assertEquals(List.of("OK"), server.ask("ACL", "SETUSER", "default", "-publish"));
+        }
+        list("", 0, 1);
+        Waiting.await().pollInSameThread().until(this::isElected);
+
+        Waiting.await().until(() -> leader.ask("SENTINEL", "FAILOVER", "main").equals(List.of("OK")));
+        Waiting.await()
+                .until(() -> leader.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "main")
+                        .contains(Integer.toString(promoted.port())));
+
+        assertFalse(isElected());
+    }
 }

@@ -37,6 +37,9 @@ public final class SimulatedClaim {
         /** The number of connected replicas. */
         int replicas();
 
+        /** The same with those that still get their first copy. */
+        int attached();
+
         /** The number of replicas that confirm writes. */
         int confirming();
 
@@ -167,6 +170,11 @@ public final class SimulatedClaim {
         @Override
         public Future<List<Replicas.Connected>> connected() {
             return atOnce(() -> SimulatedReplicas.connected(link));
+        }
+
+        @Override
+        public Future<Integer> attached() {
+            return atOnce(link::attached);
         }
 
         @Override

@@ -15,7 +15,7 @@ public final class SimulatedReplicas {
     public static Replicas of(RedisSettings settings, Supplier<ReplicaRanks> ranks, Clock clock) {
         return new Replicas(
                 settings.safety(),
-                hasSentinels(settings) ? () -> new Sentinels.Findings("", ranks.get()) : null,
+                hasSentinels(settings) ? () -> new Sentinels.Findings("", ranks.get(), -1) : null,
                 clock);
     }
 

@@ -81,6 +81,11 @@ public final class SimulatedWait implements Replicas.Commands {
     }
 
     @Override
+    public Future<Integer> attached() {
+        return inOrder(() -> Future.succeededFuture(link.attached()));
+    }
+
+    @Override
     public Future<Integer> waitFor(int asked, long ms) {
         return inOrder(() -> poll(asked, ms));
     }

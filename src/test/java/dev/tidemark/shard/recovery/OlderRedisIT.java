@@ -27,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("failure-4")
 class OlderRedisIT {
     private static final String STREAM = "flights";
-    private static final Map<String, String> LAZY = Map.of("TIDEMARK_FOLD_MAX_LAG", "1h");
+    private static final Map<String, String> LAZY =
+            Map.of("TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_REDIS_FSYNC", "everysec");
     private static final String[] EVERY_SECOND = {"--appendfsync", "everysec"};
 
     @TempDir

@@ -99,8 +99,12 @@ class CopyStateTest {
     @Test
     void onlyAnUnreplicatedReservationIsRecorded() {
         Map<Flag, List<String>> changed = Map.of(
-                RECORDED, List.of("!replicated copied", "!replicated RECORDED unsteady"),
-                FIRST_COPY_DUE, List.of("FIRST_COPY_DUE !copied"));
+                RECORDED,
+                List.of("!replicated copied", "!replicated RECORDED unsteady"),
+                Flag.VOUCHED,
+                List.of("replicated"),
+                FIRST_COPY_DUE,
+                List.of("FIRST_COPY_DUE !copied"));
         for (Flag flag : Flag.values()) {
             check(
                     "replicated copied unsteady",

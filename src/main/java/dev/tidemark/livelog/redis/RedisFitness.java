@@ -1,0 +1,61 @@
+package dev.tidemark.livelog.redis;
+
+import dev.tidemark.livelog.LiveLogException;
+import io.vertx.core.Future;
+import io.vertx.redis.client.Command;
+import io.vertx.redis.client.Request;
+import io.vertx.redis.client.Response;
+import org.jspecify.annotations.Nullable;
+
+/** Refuses a Redis that could lose acknowledged events in a way that the settings don't accept. Writes nothing. */
+final class RedisFitness {
+    private RedisFitness() {}
+
+    /**
+     * Returns the facts of a Redis that is fit. Otherwise fails with the reason, as a refusal.
+     *
+     * @param isOfCluster true for a node of a cluster, whose next owner has no data directory to compare Redis with
+     */
+    static Future<RedisFacts> check(RedisLink link, RedisSettings settings, boolean isOfCluster) {
+        return RedisFacts.ask(link)
+                .compose(facts -> refuseFor(facts.refusal(settings))
+                        .compose(fit -> refuseFor(
+                                isOfCluster && facts.runId().equals(RedisFacts.UNKNOWN)
+                                        ? "Redis doesn't allow INFO, so a cluster can't notice its restart or failover; allow that (+info)"
+                                        : null))
+                        .compose(fit -> DefaultUser.check(facts, settings.safety(), link))
+                        .compose(
+                                fit -> settings.safety().waitsForAll() ? checkReplicas(link) : Future.succeededFuture())
+                        .map(facts));
+    }
+
+    /** {@code redis.replicas: auto} must count the replicas, and wait for them if there are any. */
+    private static Future<Void> checkReplicas(RedisLink link) {
+        return link.sendIfAllowed(Request.cmd(Command.ROLE)).compose(role -> {
+            if (role == null) {
+                return refuseFor("Redis doesn't allow ROLE, so redis.replicas: auto can't count its replicas;"
+                        + " allow that (+role), or set redis.replicas to their number");
+            }
+            return hasReplicas(role) ? checkWait(link) : Future.succeededFuture();
+        });
+    }
+
+    private static boolean hasReplicas(Response role) {
+        return role.size() == 3 && role.get(2).size() > 0;
+    }
+
+    private static Future<Void> checkWait(RedisLink link) {
+        return link.sendIfAllowed(Request.cmd(Command.WAIT).arg(0).arg(1))
+                .compose(count -> refuseFor(
+                        count == null
+                                ? "Redis has replicas, but doesn't allow WAIT; allow that (+wait), or set redis.replicas"
+                                        + " to 0 to take the loss of a failover"
+                                : null));
+    }
+
+    private static Future<Void> refuseFor(@Nullable String reason) {
+        return reason == null
+                ? Future.succeededFuture()
+                : Future.failedFuture(new LiveLogException(LiveLogException.Kind.REFUSED, reason));
+    }
+}

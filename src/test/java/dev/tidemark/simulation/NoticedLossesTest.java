@@ -1,0 +1,199 @@
+package dev.tidemark.simulation;
+
+import static dev.tidemark.simulation.LossSteps.AUTO;
+import static dev.tidemark.simulation.LossSteps.begin;
+import static dev.tidemark.simulation.LossSteps.isSilent;
+import static dev.tidemark.simulation.LossSteps.recover;
+import static dev.tidemark.simulation.LossSteps.tryAppend;
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.ShardScene.FOLDERS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.simulation.machine.World;
+import dev.tidemark.support.Seed;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Several faults meet, and would hide a loss. Each acknowledged event is read all the same, or lies in a gap. */
+class NoticedLossesTest {
+    private static World withReplicas(int replicas) {
+        World world = Seeds.newWorld(Seed.value());
+        world.redis.replicas = replicas;
+        world.redisReports.holdsWrites = true;
+        return world;
+    }
+
+    private static void promote(ShardScene s, Runnable replica) {
+        replica.run();
+        s.world.redisReports.wasReplica = true;
+        s.world.redis.replicas = 1;
+        s.world.redis.stalled = 0;
+        s.world.redis.syncing = 0;
+    }
+
+    private static void stayWith(Owner node, FakeLiveLog primary, int replicas) {
+        primary.replicas = replicas;
+        node.machine.usePrimary(List.of(primary));
+    }
+
+    /** Repeats an append for some time; null if none is acknowledged. */
+    private static Position insist(ShardScene s, Owner at, String stream, long ms) {
+        long endMs = s.world.time.elapsedMs() + ms;
+        Position event = tryAppend(s, at, stream);
+        while (event == null && s.world.time.elapsedMs() < endMs) {
+            s.world.time.run(200);
+            event = tryAppend(s, at, stream);
+        }
+        return event;
+    }
+
+    /** Ends just after a heartbeat, with ids reserved. So only an append counts the replicas in the next second. */
+    private static void beginBetweenCounts(ShardScene s) throws IOException {
+        begin(s);
+        s.append("s", "reserves ids");
+        s.world.runUntil("beat", 2_000);
+        s.world.time.run(50);
+    }
+
+    /** Appends, loses the owner, and promotes a replica that has stopped before the append. */
+    private static void assertNoticedOnAStaleReplica(ShardScene s, String stream) throws IOException {
+        Runnable stale = s.world.saveRedis();
+        s.world.refusedWrites = "put s/s/.*seg";
+        if (!s.has(stream)) {
+            s.create(stream, Map.of());
+        }
+        Position event = insist(s, s.site.owner, stream, 10_000);
+        assertNotNull(event);
+        s.kill();
+        promote(s, stale);
+        s.world.refusedWrites = "";
+        recover(s, true);
+        assertFalse(isSilent(s, stream, event));
+    }
+
+    // ---- replicas
+
+    @ParameterizedTest
+    @ValueSource(strings = {"s", "new"})
+    void aReplicaThatCanNotBeCountedIsPromoted(String stream) throws Exception {
+        World world = withReplicas(2);
+        world.redis.stalled = 1;
+        world.redisReports.hidesReplicas = true;
+        ShardScene.play(world, CLUSTER, FOLDERS + " redis.replicas=1", s -> {
+            beginBetweenCounts(s);
+            assertNoticedOnAStaleReplica(s, stream);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"auto, false, s", "auto, true, s", "auto, false, new", "1, false, s", "1, true, s", "1, true, new"})
+    void aReplicaThatHasJustJoinedIsPromoted(String setting, boolean isSyncing, String stream) throws Exception {
+        ShardScene.play(withReplicas(1), CLUSTER, FOLDERS + " redis.replicas=" + setting, s -> {
+            beginBetweenCounts(s);
+            if (isSyncing) {
+                s.world.redis.syncing = 1;
+            } else {
+                s.world.redis.replicas = 2;
+                s.world.redis.stalled = 1;
+            }
+            assertNoticedOnAStaleReplica(s, stream);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aNewStreamIsLostWithAReplicaThatWritesDoNotWaitFor(int setting) throws Exception {
+        ShardScene.play(withReplicas(2), CLUSTER, FOLDERS + " redis.replicas=" + setting, s -> {
+            beginBetweenCounts(s);
+            Runnable lagging = s.world.saveRedis();
+            s.world.redis.stalled = 1;
+            s.world.refusedWrites = "put s/new/.*";
+            s.create("new", Map.of());
+            Position event = tryAppend(s, s.site.owner, "new");
+            s.kill();
+            s.world.refusedWrites = "";
+            promote(s, lagging);
+            recover(s, true);
+            assertFalse(isSilent(s, "new", event));
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"auto, false", "auto, true", "1, false"})
+    void aReplicaThatHasLongBeenMissingIsPromotedWhileANodeStays(String setting, boolean movesFirst) throws Exception {
+        ShardScene.play(withReplicas(2), CLUSTER, FOLDERS + " redis.replicas=" + setting, s -> {
+            begin(s);
+            Runnable gone = s.world.saveRedis();
+            s.world.redis.replicas = 1;
+            s.run(620_000);
+            if (movesFirst) {
+                s.killAndStart();
+            }
+            Owner old = s.site.owner;
+            stayWith(old, s.world.redis.fork(), 1);
+            promote(s, gone);
+            s.site.add();
+            s.world.time.run(30_000);
+            Position event = tryAppend(s, old, "s");
+            s.site.kill(old, false);
+            recover(s, true);
+            assertFalse(isSilent(s, "s", event));
+        });
+    }
+
+    // ---- two owners
+
+    @Test
+    void aReplacedPrimaryRestartsAsAPrimary() throws Exception {
+        ShardScene.play(CLUSTER, AUTO, s -> {
+            Owner old = s.site.owner;
+            s.site.add();
+            begin(s);
+            FakeLiveLog replaced = s.world.redis.fork();
+            stayWith(old, replaced, 0);
+            promote(s, s.world.saveRedis());
+            s.world.time.run(20_000);
+            // A fake's run is the number of its restarts, and the first is that of the promoted replica.
+            replaced.restore(replaced.image());
+            replaced.restore(replaced.image());
+
+            assertNull(insist(s, old, "s", 30_000));
+            s.site.kill(old, false);
+            s.append("s", "two");
+            assertEquals(List.of("one", "two"), s.read("s").events());
+        });
+    }
+
+    /** Nothing distinguishes it from the successor of a lost Redis. So the owner on the new primary must give way. */
+    @Test
+    void aReplacedPrimaryRestartsEmpty() throws Exception {
+        ShardScene.play(withReplicas(2), CLUSTER, AUTO, s -> {
+            Owner rightful = s.site.owner;
+            Owner misled = s.site.add();
+            begin(s);
+            FakeLiveLog replaced = s.world.redis.fork();
+            replaced.away();
+            stayWith(misled, replaced, 0);
+            promote(s, s.world.saveRedis());
+            s.world.time.run(20_000);
+            replaced.restore(new FakeLiveLog().image());
+            replaced.restore(replaced.image());
+            replaced.back();
+
+            s.runUntil("the misled node serves", () -> misled.serving(0) != null);
+            s.world.refusedWrites = "put s/.*seg";
+            s.world.time.run(10_000);
+            assertNull(tryAppend(s, rightful, "s"));
+        });
+    }
+}
