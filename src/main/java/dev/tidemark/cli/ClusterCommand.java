@@ -167,9 +167,12 @@ final class ClusterCommand {
                             paramLabel = "NAME",
                             description = "Also restore this deleted stream, with its groups. May be repeated.")
                     @Nullable
-                    List<String> withDeleted) {
+                    List<String> withDeleted,
+            @Mixin LimitOptions limits) {
         List<String> deleted = withDeleted == null ? List.of() : withDeleted;
-        offline(config, cluster -> OfflineInit.restore(cluster, backup, deleted, acceptsLoss, terminal::note));
+        offline(
+                config,
+                cluster -> OfflineInit.restore(cluster, backup, deleted, acceptsLoss, limits.choice(), terminal::note));
     }
 
     /** A task on the tier of a cluster that doesn't run yet. Returns its result as text. */

@@ -1,20 +1,25 @@
 package dev.tidemark.cli;
 
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.backup.BackedUpLimits;
 import dev.tidemark.tier.backup.BackupCheck;
+import dev.tidemark.tier.backup.LimitChoice;
 import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.backup.UndeletedView;
 import dev.tidemark.tier.backup.UnfinishedRunFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -58,15 +64,8 @@ final class RestoreCommand implements Callable<Integer> {
             description = "Mark no gap where the backup ends: nothing was appended since, or the loss is settled.")
     private boolean acceptsLoss;
 
-    @Option(
-            names = "--no-age-limits",
-            description = "Drop archive_max_age and event_max_age, and restore the events that these have removed.")
-    private boolean dropsAgeLimits;
-
-    @Option(
-            names = "--no-size-limits",
-            description = "Drop archive_max_bytes, so that the server keeps all restored events.")
-    private boolean dropsSizeLimits;
+    @Mixin
+    private LimitOptions limits = new LimitOptions();
 
     private int streams;
     private boolean hasQueue;
@@ -89,12 +88,7 @@ final class RestoreCommand implements Callable<Integer> {
         try {
             ObjectStore store =
                     UndeletedView.of(StoreUrl.store(backup), withDeleted, System.currentTimeMillis(), terminal::note);
-            OfflineRestore.Outcome outcome = OfflineRestore.run(
-                    store,
-                    data,
-                    new OfflineRestore.Options(acceptsLoss, dropsAgeLimits, dropsSizeLimits),
-                    this::report,
-                    terminal::note);
+            OfflineRestore.Outcome outcome = restore(store);
             if (acceptsLoss) {
                 OfflineRestore.renewLifetimes(data, System.currentTimeMillis());
             }
@@ -120,6 +114,8 @@ final class RestoreCommand implements Callable<Integer> {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         } catch (ConfigurationException e) {
             throw CommandFailure.usage("--data: " + e.getMessage());
+        } catch (LimitChoice.Missing e) {
+            throw CommandFailure.refused(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw CommandFailure.refused("the backup in " + backup + " can't be restored: " + e.getMessage());
         }
@@ -134,6 +130,32 @@ final class RestoreCommand implements Callable<Integer> {
                     "readers get a gap where the backup ends; Redis clients that only repeat a failed read need resp.on_gap: once");
         }
         return damaged + missing == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
+    }
+
+    /** Writes the data directory, unless limits would remove events that the user hasn't given up. */
+    private OfflineRestore.Outcome restore(ObjectStore store) throws IOException {
+        LimitChoice choice = limits.choice();
+        OfflineRestore.mustBeEmpty(data);
+        List<String> expected =
+                BackedUpLimits.warnings(store, choice, StreamSettings.DEFAULT, System.currentTimeMillis());
+        choice.decide(expected, terminal::note);
+        boolean isNew = Files.notExists(data);
+        OfflineRestore.Outcome outcome = OfflineRestore.run(
+                store,
+                data,
+                new OfflineRestore.Options(acceptsLoss, choice.dropsAge(), choice.dropsSize()),
+                this::report,
+                terminal::note);
+        try {
+            // Events take more bytes on disk than in a backup, so a size limit may show its effect only now.
+            choice.decide(OfflineRestore.pruned(data, System.currentTimeMillis()), terminal::note);
+        } catch (LimitChoice.Missing e) {
+            for (Path written : isNew ? List.of(data) : Disk.entries(data)) {
+                Disk.deleteTree(written);
+            }
+            throw e;
+        }
+        return outcome;
     }
 
     private void report(Restore.Restored stream) {

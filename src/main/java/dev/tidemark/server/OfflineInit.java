@@ -9,6 +9,8 @@ import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.backup.BackedUpLimits;
+import dev.tidemark.tier.backup.LimitChoice;
 import dev.tidemark.tier.backup.UndeletedView;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,11 +43,25 @@ public final class OfflineInit {
 
     /** Restores a backup together with some deleted streams; see {@link UndeletedView#of}. */
     public static String restore(
-            Configuration cluster, String backup, List<String> deleted, boolean acceptsLoss, Consumer<String> progress)
+            Configuration cluster,
+            String backup,
+            List<String> deleted,
+            boolean acceptsLoss,
+            LimitChoice limits,
+            Consumer<String> progress)
             throws IOException {
         return copy(cluster, source("DIR", backup), acceptsLoss, true, (source, target, options, scratch) -> {
             ObjectStore chosen = withDeleted(source, deleted, progress);
-            return done(new ClusterRestore(chosen, target, options, scratch, progress).run(), options)
+            limits.decide(
+                    BackedUpLimits.warnings(
+                            chosen,
+                            limits,
+                            cluster.streamDefaults(),
+                            Clock.system().wallMs()),
+                    progress);
+            ClusterRestore restore = new ClusterRestore(chosen, target, options, scratch, progress);
+            restore.changeRecords(limits::apply);
+            return done(restore.run(), options)
                     + "Next: start the nodes of '" + options.cluster()
                     + "' with an empty Redis. Readers get a gap where the backup ends.\n";
         });
@@ -86,7 +102,7 @@ public final class OfflineInit {
         Path scratch = Files.createTempDirectory("tidemark-init");
         try {
             return copy.run(source.open(), target.open(), options, scratch);
-        } catch (ClusterInit.Refused e) {
+        } catch (ClusterInit.Refused | LimitChoice.Missing e) {
             throw e;
         } catch (IOException e) {
             throw new IOException("the copy isn't finished, and another run goes on with it: " + e.getMessage(), e);

@@ -3,6 +3,7 @@ package dev.tidemark.server;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.FileRule;
 import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcceptedLoss;
@@ -18,6 +19,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.ConfigurationException;
@@ -31,6 +33,7 @@ import dev.tidemark.tier.backup.RestoredLimits;
 import dev.tidemark.tier.backup.UnfinishedRunFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -96,7 +99,6 @@ public final class OfflineRestore {
                 restore.dropSizeLimits();
             }
             data.fillArchive(restore::run);
-            RestoredLimits.warnings(data.archive(), Clock.system().wallMs()).forEach(notes);
             RestoredLastRun.write(data, LastRunFile.read(backup));
             if (options.acceptsLoss && restore.lacksList()) {
                 notes.accept("--accept-loss has no effect, because any stream may lack its end");
@@ -164,6 +166,44 @@ public final class OfflineRestore {
                             && stream.record.lifeFromMs() <= nowMs - lifetimeMs
                             && endedMs(stream, stream.isLossAccepted) <= nowMs - lifetimeMs);
         });
+    }
+
+    /**
+     * Warnings that name the restored streams whose limits remove events at the first start, by their files on disk.
+     * Blocking I/O.
+     */
+    public static List<String> pruned(Path directory, long nowMs) throws IOException {
+        List<String> warnings = new ArrayList<>();
+        try (DataDirectory data = DataDirectory.open(directory)) {
+            warnings.addAll(RestoredLimits.warnings(data.archive(), nowMs));
+        }
+        NameList young = new NameList();
+        visit(directory, (records, streams) -> {
+            streams.filter(stream -> stream.isYoung && isOverAge(stream, nowMs))
+                    .forEach(stream -> young.add(stream.record.id().name().toString()));
+            return 0;
+        });
+        if (!young.isEmpty()) {
+            warnings.add("at the first start, an age limit prunes the oldest events of " + young
+                    + ". These are young streams, which keep their limits with any option");
+        }
+        return warnings;
+    }
+
+    private static boolean isOverAge(StreamOnDisk stream, long nowMs) {
+        StreamSettings settings = StreamSettings.DEFAULT.givingWayTo(stream.record.settings());
+        FileRule files = new FileRule(settings.roll(), stream.record.id().generation());
+        if (!files.idsTellTime() || (!settings.erasesByAge() && settings.archiveMaxAgeMs() == Units.NONE)) {
+            return false;
+        }
+        ArchiveReader archive = stream.archive.get();
+        Chunk first = archive.read(stream.record.erasure().through(), Position.MAX, 1, 1)
+                .events();
+        Chunk last = archive.readReverse(Position.MAX, Position.ZERO, 1, 1).events();
+        return first.count() > 0
+                && last.count() > 0
+                && !RestoredLimits.agesExceeded(settings, files, first.position(0), last.last(), nowMs)
+                        .isEmpty();
     }
 
     /** Counts the restored streams that lie only in the shared queue. Blocking I/O. */
@@ -240,7 +280,8 @@ public final class OfflineRestore {
         return finish == null ? Long.MAX_VALUE : finish.id().ms();
     }
 
-    private static void mustBeEmpty(Path directory) throws IOException {
+    /** @throws ConfigurationException if a restore can't use the directory */
+    public static void mustBeEmpty(Path directory) throws IOException {
         for (Path entry : DataDirectory.usedEntries(directory)) {
             if (!LEFT_BEHIND.contains(String.valueOf(entry.getFileName()))) {
                 throw new ConfigurationException(directory + " isn't empty: it has " + entry.getFileName()

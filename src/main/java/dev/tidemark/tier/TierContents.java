@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,11 +48,17 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
      * @throws IOException also if the tier has a newer format or an unusable record, or if its owner removes an object meanwhile
      */
     public static TierContents of(ObjectStore store) throws IOException {
-        return of(store, record -> true);
+        return of(store, record -> true, UnaryOperator.identity());
     }
 
-    /** @param counts false for a stream that must not win its name by a later time of creation */
-    public static TierContents of(ObjectStore store, Predicate<StreamRecord> counts) throws IOException {
+    /**
+     * Lists a tier, with other records.
+     *
+     * @param counts false for a stream that must not win its name by a later time of creation
+     * @param change maps a stored record to the one that is wanted
+     */
+    public static TierContents of(ObjectStore store, Predicate<StreamRecord> counts, UnaryOperator<StreamRecord> change)
+            throws IOException {
         List<Stored> claims = claims(store);
         TierListing listing = claims.isEmpty() ? TierListing.of(store) : TierListing.of(store, false);
         Map<String, Stored> lastInFolder = new HashMap<>();
@@ -60,8 +67,8 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
         // Let a Restore choose the streams and segments, as a start would. It writes nothing here, and needs no
         // older events.
         Restore restore = new Restore(store, restored -> {});
-        List<Restore.BackedUpStream> chosen =
-                restore.streams(listing, record -> counts.test(record) ? record : record.tombstone(), record -> 0);
+        List<Restore.BackedUpStream> chosen = restore.streams(
+                listing, record -> counts.test(record) ? change.apply(record) : record.tombstone(), record -> 0);
         // A restore names the damage of a backup itself.
         if (!claims.isEmpty() && !restore.findings().isEmpty()) {
             throw new IOException(String.join("; ", restore.findings()));

@@ -714,13 +714,17 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
-    /** Number of the events that a pruning would remove now. The call blocks. */
-    public long eventsBeyond(RetentionRules limits) {
+    /**
+     * Number of the events that a pruning would remove now. The call blocks.
+     *
+     * @param erased the number of the stream's first events that are erased, and so don't count
+     */
+    public long eventsBeyond(RetentionRules limits, long erased) {
         long gone = read(
                 () -> 0L,
                 lease -> Pruning.find(lease, folder.rule(), limits, 0, Position.MAX, last -> false)
                         .eventsGone());
-        return Math.max(0, gone - view.missing().events());
+        return Math.max(0, gone - Math.max(erased, view.missing().events()));
     }
 
     /** True if reads have found new damage since the last call of {@link #takeHoles}. */

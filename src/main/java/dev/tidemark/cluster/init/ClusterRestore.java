@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * One run of {@code tidemark cluster restore}, which fills a new cluster's tier from a backup, for any number of
@@ -54,6 +55,8 @@ public final class ClusterRestore {
     /** The records that the target gets besides the backup's own, by their names there. */
     private final Map<String, StreamRecord> corrected = new TreeMap<>();
 
+    private UnaryOperator<StreamRecord> change = UnaryOperator.identity();
+
     /**
      * Prepares a run.
      *
@@ -69,10 +72,15 @@ public final class ClusterRestore {
         mirror = new TierMirror(backup, target, options, scratch, progress);
     }
 
+    /** Makes the restore change each stream's record, such as by dropping its limits. */
+    public void changeRecords(UnaryOperator<StreamRecord> with) {
+        change = with;
+    }
+
     /** @throws IOException if a store fails, or as {@link Refused} */
     public Outcome run() throws IOException {
         mirror.checkTarget(mirror.readMarker());
-        TierContents contents = TierContents.of(backup);
+        TierContents contents = TierContents.of(backup, record -> true, change);
         List<StreamRecord> records = contents.streams().stream()
                 .map(TierContents.StoredStream::record)
                 .toList();
@@ -171,7 +179,7 @@ public final class ClusterRestore {
             Predicate<StreamRecord> isWanted = record -> spread.contains(record.id())
                     || checkpoints.contains(record.id().name());
             for (TierContents.StoredStream stream :
-                    TierContents.of(part, isWanted).streams()) {
+                    TierContents.of(part, isWanted, change).streams()) {
                 add(stream, member, part.folder(), wanted);
             }
         }

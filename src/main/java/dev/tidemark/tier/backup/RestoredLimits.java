@@ -1,6 +1,7 @@
 package dev.tidemark.tier.backup;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.FileRule;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.RetentionRules;
@@ -38,38 +39,64 @@ public final class RestoredLimits {
      * @param root the directory of the restored archives
      */
     public static List<String> warnings(Path root, long nowMs) throws IOException {
-        NameList tooOld = new NameList();
-        NameList tooLarge = new NameList();
+        Map<Setting, NameList> names = new EnumMap<>(Setting.class);
         try (Archive archives = new Archive(root, Restore.LIMITS)) {
             for (StreamRecord record : new StreamRecords(root).listReadOnly().streams()) {
                 RetentionRules rules = RetentionRules.of(StreamSettings.DEFAULT.givingWayTo(record.settings()), nowMs);
                 if (!rules.olderThan().equals(Position.ZERO)) {
-                    addIfPruned(tooOld, archives, record, new RetentionRules(Units.NONE, rules.olderThan()));
+                    addIfPruned(
+                            names,
+                            Setting.ARCHIVE_MAX_AGE,
+                            archives,
+                            record,
+                            new RetentionRules(Units.NONE, rules.olderThan()));
                 }
                 if (rules.bytesMax() != Units.NONE) {
-                    addIfPruned(tooLarge, archives, record, new RetentionRules(rules.bytesMax(), Position.ZERO));
+                    addIfPruned(
+                            names,
+                            Setting.ARCHIVE_MAX_BYTES,
+                            archives,
+                            record,
+                            new RetentionRules(rules.bytesMax(), Position.ZERO));
                 }
             }
         }
-        List<String> warnings = new ArrayList<>();
-        if (!tooOld.isEmpty()) {
-            warnings.add(warning(Setting.ARCHIVE_MAX_AGE, "--no-age-limits", tooOld));
-        }
-        if (!tooLarge.isEmpty()) {
-            warnings.add(warning(Setting.ARCHIVE_MAX_BYTES, "--no-size-limits", tooLarge));
-        }
-        return warnings;
+        return warnings(names);
     }
 
-    private static void addIfPruned(NameList names, Archive archives, StreamRecord record, RetentionRules rules) {
-        long events = archives.stream(record).eventsBeyond(rules);
+    private static void addIfPruned(
+            Map<Setting, NameList> names, Setting limit, Archive archives, StreamRecord record, RetentionRules rules) {
+        long events = archives.stream(record)
+                .eventsBeyond(rules, record.erasure().horizon().events());
         archives.release(record.id());
         if (events > 0) {
-            names.add(record.id().name() + " (" + events + (events == 1 ? " event)" : " events)"));
+            names.computeIfAbsent(limit, none -> new NameList())
+                    .add(record.id().name() + " (" + events + (events == 1 ? " event)" : " events)"));
         }
     }
 
-    private static String warning(Setting limit, String option, NameList names) {
+    /** The age limits that remove a stream's first event. {@code archive_max_age} spares the newest day or hour. */
+    public static List<Setting> agesExceeded(
+            StreamSettings settings, FileRule files, Position first, Position last, long nowMs) {
+        List<Setting> limits = new ArrayList<>();
+        if (first.isBefore(RetentionRules.of(settings, nowMs).olderThan())
+                && files.fileOf(first) < files.fileOf(last)) {
+            limits.add(Setting.ARCHIVE_MAX_AGE);
+        }
+        if (settings.erasesByAge() && first.ms() < settings.agedBeforeMs(nowMs)) {
+            limits.add(Setting.EVENT_MAX_AGE);
+        }
+        return limits;
+    }
+
+    static List<String> warnings(Map<Setting, NameList> names) {
+        return names.entrySet().stream()
+                .map(limit -> warning(limit.getKey(), limit.getValue()))
+                .toList();
+    }
+
+    private static String warning(Setting limit, NameList names) {
+        String option = limit == Setting.ARCHIVE_MAX_BYTES ? "--no-size-limits" : "--no-age-limits";
         return "at the first start, " + limit.key() + " prunes the oldest events of " + names
                 + ". To keep them, restore with " + option;
     }

@@ -141,8 +141,8 @@ class SizeLimitsIT {
             limit(server.api(), "s", "200KiB");
             scene.backUp(server).succeeded();
         }
-        String warning =
-                scene.restore(scene.backup(), "--no-age-limits").succeeded().err();
+        CopyScene.assertFails(scene.restore(scene.backup(), "--no-age-limits"), "--prune");
+        String warning = scene.restore(scene.backup(), "--prune").succeeded().err();
         try (ServerProcess restored = ServerProcess.start(scene.restored())) {
             awaitRetention(restored);
             int pruned = ids.size() - Read.of(restored, "s").ids().size();
