@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.data.KnownDirectory;
@@ -63,6 +64,9 @@ public final class StreamRecords {
     private final Path root;
     private final Disk disk;
     private final KnownDirectory directory;
+
+    /** Null unless the directory outlives the process that writes it. */
+    private @Nullable RecordCopies copies;
     /** The folders that {@link #list} has found without a readable record. Any thread. */
     private final Set<Path> badFolders = ConcurrentHashMap.newKeySet();
 
@@ -78,6 +82,34 @@ public final class StreamRecords {
         if (Files.isDirectory(root)) {
             directory.check();
         }
+    }
+
+    /** The records of a single server, which notices a record that was replaced by an older one. */
+    public static StreamRecords withCopies(DataDirectory data, Disk disk) {
+        StreamRecords records = new StreamRecords(data.archive(), disk);
+        records.copies = new RecordCopies(data.recordCopies());
+        return records;
+    }
+
+    /** Replaces each listed record that is older than its second copy, in the result and on disk. */
+    public Listing withNewest(Listing listing, long nowMs) {
+        List<StreamRecord> streams = new ArrayList<>();
+        for (StreamRecord found : listing.streams()) {
+            StreamRecord newest = copies == null ? found : copies.newest(found, nowMs);
+            if (!newest.equals(found)) {
+                LOG.warn(
+                        "the {} of {} is an older copy; the later settings and erasures are restored",
+                        FILE,
+                        found.id());
+                try {
+                    write(newest);
+                } catch (ArchiveException diskIsFull) {
+                    LOG.warn("{}", diskIsFull.getMessage());
+                }
+            }
+            streams.add(newest);
+        }
+        return new Listing(streams, listing.unfinished(), listing.absent(), listing.bad());
     }
 
     /**
@@ -232,8 +264,8 @@ public final class StreamRecords {
             return (reason.equals(MISSING)
                             ? file + " is missing"
                             : reason.startsWith(FILE) ? shownFolder() + "/" + reason : file + ": " + reason)
-                    + ". Correct the file, or put its newest copy back, and restart the server. An older copy lacks later"
-                    + " limits and erasures, so set and erase again: docs/on-call.md#put-back-a-streams-record";
+                    + ". Correct the file, or put its newest copy back, and restart the server:"
+                    + " docs/on-call.md#put-back-a-streams-record";
         }
 
         @Nullable
@@ -496,10 +528,25 @@ public final class StreamRecords {
             directory.check();
         }
         try {
+            RecordCopies second = copies != null && needsCopy(record, folder) ? copies : null;
             Disk.createDirectories(folder);
             Disk.replace(folder.resolve(FILE), RecordText.file(record), true);
+            if (second != null) {
+                second.keep(record);
+            }
         } catch (IOException e) {
             throw Disk.failed("the record of " + record.id() + " can't be written", e);
+        }
+    }
+
+    /** True if a record has erasures, or other settings than the one that it replaces. */
+    private static boolean needsCopy(StreamRecord record, Path folder) {
+        try {
+            StreamRecord before = record.revision() == 0 ? record : read(folder);
+            return record.erasure().needsRecord()
+                    || (before != null && !before.settings().equals(record.settings()));
+        } catch (IOException unreadable) {
+            return true;
         }
     }
 
@@ -507,6 +554,9 @@ public final class StreamRecords {
     public void remove(StreamId id) {
         Path folder = Archive.folderOf(root, id);
         try {
+            if (copies != null) {
+                copies.remove(id);
+            }
             Disk.deleteTree(folder);
             Path nameFolder = Disk.directoryOf(folder);
             deleteIfEmpty(nameFolder);

@@ -274,6 +274,11 @@ public final class Catalog {
         });
     }
 
+    /** See {@link RecordStore#confirmDeletion}. */
+    public Future<Void> confirmDeletion(StreamName name) {
+        return store.confirmDeletion(name);
+    }
+
     /** Runs a task while no other write of the record is under way. Fails if the stream is deleted. */
     public <T> Future<T> withRecordLock(CatalogEntry stream, Supplier<Future<T>> write) {
         return writes.run(

@@ -1,5 +1,6 @@
 package dev.tidemark.catalog;
 
+import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
 
 /** Stores the records of streams durably. Each write is atomic. Any thread. */
@@ -23,4 +24,12 @@ public interface RecordStore {
 
     /** Removes all data of a deleted stream from Redis and from disk. */
     Future<Void> remove(StreamRecord record);
+
+    /**
+     * Completes when no loss of a disk or of Redis can bring back a deleted stream of this name, as far as the shard has
+     * a tier. Otherwise fails with a retryable problem.
+     */
+    default Future<Void> confirmDeletion(StreamName name) {
+        return Future.succeededFuture();
+    }
 }

@@ -41,6 +41,8 @@ public final class AgeEraser {
     private volatile Function<StreamId, Future<Void>> heads = id -> Future.failedFuture("the shard isn't served yet");
     private volatile String warning = "";
 
+    private volatile boolean hasBegun;
+
     public AgeEraser(ErasePorts ports, ErasureRecorder recorder, RemovalLog removals) {
         this.removals = removals;
         this.ports = ports;
@@ -82,8 +84,12 @@ public final class AgeEraser {
         return horizon.stamp() > 0 && horizon.next().equals(Position.ZERO);
     }
 
-    /** Erases the events that are due. One call at a time. */
+    /** Erases the events that are due. The first call also looks for erased ones that are back. One call at a time. */
     public Future<?> tick() {
+        if (!hasBegun) {
+            hasBegun = true;
+            var unused = recorder.sweepReturnedEvents();
+        }
         long nowMs = ports.clock().retentionMs();
         List<KeeperStream> due;
         synchronized (watched) {

@@ -20,14 +20,19 @@ import dev.tidemark.read.Seam;
 import dev.tidemark.read.View;
 import io.vertx.core.Future;
 import java.lang.annotation.Target;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes erasures to the records of a shard's streams, where all readers find them. An event is archived before it is
  * erased. Any event loop.
  */
 public final class ErasureRecorder implements EraseCalls {
+    private static final Logger LOG = LoggerFactory.getLogger(ErasureRecorder.class);
+
     private static final int SINGLES_MAX = 10_000;
     private static final int SHARD_SINGLES_MAX = 1_000_000;
     private static final int CHECKPOINT_POLLS = 30;
@@ -125,27 +130,26 @@ public final class ErasureRecorder implements EraseCalls {
 
     /** Erases the events up to a bound, and doesn't wait for the tier to have the record. */
     Future<Void> raiseHorizon(StreamId id, Position bound, Aged.Cause cause) {
-        return of(
-                id,
-                stream -> newestThrough(stream, bound).compose(found -> {
-                    // A request covers unreadable events too, because their file may be put back, and a backup may have
-                    // them.
-                    Position last = cause == Aged.Cause.REQUEST ? Position.min(found.newest(), bound) : found.event();
-                    return last.isAfter(stream.erasure().through())
-                            ? awaitDurable(stream, last)
-                                    .compose(kept -> last.equals(found.event())
-                                            ? atEvent(stream, last)
-                                            : inDamage(stream, last, found.event()))
-                                    .compose(cut -> revise(
-                                            stream,
-                                            erasure -> erasure.raised(
-                                                    last,
-                                                    cut.events(),
-                                                    cut.next(),
-                                                    ports.clock().wallMs(),
-                                                    cause)))
-                            : Future.succeededFuture();
-                }));
+        return of(id, stream -> horizonAt(stream, bound, cause).compose(raise -> revise(stream, raise)));
+    }
+
+    /** The change that erases the events up to a bound, once they are archived. */
+    private Future<UnaryOperator<Erasure>> horizonAt(KeeperStream stream, Position bound, Aged.Cause cause) {
+        return newestThrough(stream, bound).compose(found -> {
+            // A request covers missing events too, because their file may be put back, and a backup may have them.
+            Position last = cause == Aged.Cause.REQUEST ? Position.min(found.newest(), bound) : found.event();
+            if (!last.isAfter(stream.erasure().through())) {
+                return Future.succeededFuture(UnaryOperator.identity());
+            }
+            throwIfProvisional(stream, last);
+            return (found.event().equals(Position.ZERO)
+                            ? Future.succeededFuture()
+                            : awaitDurable(stream, found.event()))
+                    .compose(kept ->
+                            last.equals(found.event()) ? atEvent(stream, last) : inGap(stream, last, found.event()))
+                    .map(cut -> erasure -> erasure.raised(
+                            last, cut.events(), cut.next(), ports.clock().wallMs(), cause));
+        });
     }
 
     /** The number of events up to a new horizon, and the event after it. */
@@ -158,13 +162,13 @@ public final class ErasureRecorder implements EraseCalls {
     }
 
     /**
-     * The cut at an unreadable position. Inside a damaged range, both of its values are lower bounds.
+     * The cut at an unreadable position. Inside a missing range, both of its values are lower bounds.
      *
      * @param readable the newest event before that position; {@link Position#ZERO} if there is none
      */
-    private Future<Cut> inDamage(KeeperStream stream, Position last, Position readable) {
+    private Future<Cut> inGap(KeeperStream stream, Position last, Position readable) {
         return after(stream, last).compose(next -> {
-            if (next.damagedThrough().equals(Position.ZERO) && next.event().isAfter(last)) {
+            if (next.missingThrough().equals(Position.ZERO) && next.event().isAfter(last)) {
                 return ports.reads()
                         .eventsThrough(stream, next.event())
                         .map(events -> new Cut(events - 1, next.event()));
@@ -195,6 +199,41 @@ public final class ErasureRecorder implements EraseCalls {
                         new PositionRange(
                                 event, Position.max(event, ports.reads().watermark(stream)), 1, false))
                 .compose(scan -> FirstEvent.find(scan, false));
+    }
+
+    /**
+     * Schedules another sweep for each stream that has got events back below its horizon, as by a file that was put back.
+     * Call this after a start.
+     */
+    Future<?> sweepReturnedEvents() {
+        List<KeeperStream> cutInGaps = ports.streams().view().stream()
+                .filter(stream -> stream.erasure().mayEndInGap())
+                .toList();
+        return BoundedParallel.run(
+                ports,
+                cutInGaps,
+                this::recount,
+                (stream, failure) ->
+                        LOG.warn("the erased events of {} can't be counted: {}", stream.id(), failure.getMessage()));
+    }
+
+    private Future<?> recount(KeeperStream stream) {
+        Position last = stream.erasure().through();
+        return stream.open().compose(opened -> after(stream, last)).compose(next -> {
+            Position watermark = ports.reads().watermark(stream);
+            boolean isFollowed =
+                    next.event().isAfter(last) && next.missingThrough().equals(Position.ZERO);
+            if (!isFollowed && (watermark.isAfter(last) || watermark.equals(Position.ZERO))) {
+                return Future.succeededFuture();
+            }
+            return ports.reads()
+                    .eventsThrough(stream, isFollowed ? next.event() : watermark)
+                    .map(events -> isFollowed ? events - 1 : events)
+                    .compose(events -> revise(
+                            stream,
+                            erasure -> erasure.recounted(
+                                    last, events, ports.clock().wallMs())));
+        });
     }
 
     /** Records the first event after the horizon, once that is archived. */
@@ -285,10 +324,14 @@ public final class ErasureRecorder implements EraseCalls {
         return next;
     }
 
-    private Future<Void> awaitDurable(KeeperStream stream, Position event) {
+    private static void throwIfProvisional(KeeperStream stream, Position event) {
         if (event.isAfter(stream.frontier()) && (stream.snapshot(0).hasWindow() || stream.membership() != null)) {
             throw provisional(stream.id().generation(), event);
         }
+    }
+
+    private Future<Void> awaitDurable(KeeperStream stream, Position event) {
+        throwIfProvisional(stream, event);
         return ports.awaitDurable()
                 .apply(stream, event)
                 .compose(kept -> awaitCheckpoint(stream, event, CHECKPOINT_POLLS));
@@ -334,6 +377,9 @@ public final class ErasureRecorder implements EraseCalls {
 
     /** Records an erasure, once the live followers have the events that it hides. */
     private Future<Void> revise(KeeperStream stream, UnaryOperator<Erasure> change) {
+        if (change.apply(stream.erasure()).equals(stream.erasure())) {
+            return Future.succeededFuture();
+        }
         String trouble = ports.clock().trouble();
         if (!trouble.isEmpty()) {
             throw Problem.clock(Problem.Stored.NO, trouble);

@@ -13,7 +13,7 @@ public interface ErasureTargets {
     /** Completes when archive and tier have a stream's final events, and the live log is trimmed. */
     Future<?> store(LiveStream stream);
 
-    /** Completes when the tier has a stream's record, or after a few seconds. Never fails. */
+    /** Completes when the tier has a stream's record. Fails with a retryable problem after some seconds. */
     Future<?> uploadRecord(LiveStream stream);
 
     // ---- Redis

@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Erases events of any stream for a client. Each member of a spread stream erases its own. Any event loop. */
@@ -110,11 +111,15 @@ public final class Erasures {
         });
     }
 
+    /** Reports a failed erasure too, because one that the tier lacks is in effect all the same. */
+    private static Future<?> reportAfter(Future<?> erasing, Supplier<Future<?>> report) {
+        return erasing.transform(ended -> Future.join(erasing, report.get()));
+    }
+
     private Future<Result> run(StreamName name, Function<EraseCalls.Target, Future<?>> erase) {
         EraseCalls home = members.apply(name, 0);
         return home.target(name)
-                .compose(target -> erase.apply(target)
-                        .compose(hidden -> home.erased(target.id()))
+                .compose(target -> reportAfter(erase.apply(target), () -> home.erased(target.id()))
                         .compose(reported -> reads.seam(name))
                         .map(seam -> new Result(seam, target.collections())));
     }

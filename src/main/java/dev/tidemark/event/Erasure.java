@@ -3,6 +3,7 @@ package dev.tidemark.event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -173,6 +174,25 @@ public record Erasure(
         return last.equals(through())
                 ? new Erasure(
                         new Horizon(last, horizon.events, next, horizon.stamp), singles, proofs, swept, sinceMs, aged)
+                : this;
+    }
+
+    /** True if the horizon may lie in a range whose events were missing when it was set. */
+    public boolean mayEndInGap() {
+        return horizon.stamp > 0 && horizon.next.equals(EventId.firstAbove(through()));
+    }
+
+    /** With a new stamp if the horizon is still there, and has more events below it than it has counted. */
+    public Erasure recounted(Position last, long events, long nowMs) {
+        long stamp = Math.max(nowMs, stamp() + 1);
+        return last.equals(through()) && events > horizon.events
+                ? new Erasure(
+                        new Horizon(last, events, horizon.next, stamp),
+                        singles,
+                        proofs,
+                        swept,
+                        isSwept() ? stamp : sinceMs,
+                        aged)
                 : this;
     }
 

@@ -764,6 +764,19 @@ public final class StreamDirectory implements Streams {
 
     @Override
     public Future<String> delete(StreamName name) {
+        // A client that repeats an unconfirmed deletion takes "no such stream" for its confirmation.
+        Future<String> deleted = deleteInTurn(name);
+        return deleted.transform(ended -> ended.failed() && !Problem.isNotFound(ended.cause())
+                ? deleted
+                : confirmDeletion(name).compose(kept -> deleted));
+    }
+
+    /** Completes when the tier has the deletions of a name, or fails with a retryable problem. */
+    public Future<Void> confirmDeletion(StreamName name) {
+        return catalog.confirmDeletion(name);
+    }
+
+    private Future<String> deleteInTurn(StreamName name) {
         return nameLocks.run(name, () -> {
             KeeperStream stream = find(name);
             if (stream == null) {

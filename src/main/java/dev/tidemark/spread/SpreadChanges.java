@@ -165,7 +165,9 @@ public final class SpreadChanges implements Streams {
             KeeperStream head = streams.find(name);
             return head == null || head.membership() == null
                     ? Future.succeededFuture(left)
-                    : inTime(syncMembers(head), name).map(left);
+                    : inTime(syncMembers(head), name)
+                            .compose(gone -> streams.confirmDeletion(name))
+                            .map(left);
         });
     }
 

@@ -49,7 +49,7 @@ class SpoiledCopiesTest {
                 script);
     }
 
-    private static List<String> rollFiles(ShardScene server, String folder) throws IOException {
+    static List<String> rollFiles(ShardScene server, String folder) throws IOException {
         return new DiskImage(server.directory())
                 .names().stream()
                         .filter(name -> name.startsWith("archive/" + folder + "/") && name.endsWith(".cq4"))

@@ -240,7 +240,9 @@ class TakeOverScriptsTest {
             s.world.failingRequestsPercent = 100;
             s.append("new", "1");
             s.create("changed", Map.of("live_max_events", 7));
-            s.delete("gone");
+            assertEquals(
+                    Problem.Kind.UNAVAILABLE,
+                    assertThrows(Problem.class, () -> s.delete("gone")).kind());
             Position lost = s.append("finished", "2");
             s.create("finished", Map.of("finish_after_idle", "20s"));
             s.run(25_000);

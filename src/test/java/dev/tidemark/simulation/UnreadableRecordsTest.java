@@ -299,7 +299,9 @@ class UnreadableRecordsTest {
                                                 backend.reads().verify(name).compose(Verification::next)))
                                 .detail())) {
                     assertTrue(
-                            text.contains(cause) && text.contains(record.toString()) && text.contains("erase again"),
+                            text.contains(cause)
+                                    && text.contains(record.toString())
+                                    && text.contains("put its newest copy back"),
                             text);
                     assertFalse(text.contains("partial copy") || text.contains("delete the"), text);
                 }

@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
  *   accepted-loss  after a restore: the operator wants no gap ({@link AcceptedLoss})
  *   new-data, long-files, needs-shared-queue   markers for two defaults, and for a queue that must not be missing
  *   archive/       the archives of the streams
+ *   records/       second copies of the records that have erasures or changed settings
  *   redis/         the files of a Redis that the server runs itself
  * </pre>
  */
@@ -387,6 +388,10 @@ public final class DataDirectory implements AutoCloseable {
     /** Root of the archives. */
     public Path archive() {
         return path.resolve(ARCHIVE);
+    }
+
+    public Path recordCopies() {
+        return path.resolve("records");
     }
 
     /** Writes archives to a directory. */

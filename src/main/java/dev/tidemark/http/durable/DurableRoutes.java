@@ -180,8 +180,14 @@ public final class DurableRoutes {
     }
 
     private void delete(Exchange exchange, StreamName name) {
+        // Also without a stream, because its deletion may be unconfirmed.
         exchange.on(
-                ingest.durable(name).find(name).compose(stream -> ingest.delete(name)), left -> exchange.empty(204));
+                ingest.durable(name)
+                        .find(name)
+                        .transform(found -> found.succeeded() || Problem.isNotFound(found.cause())
+                                ? ingest.delete(name)
+                                : Future.failedFuture(found.cause())),
+                left -> exchange.empty(204));
     }
 
     // ---- reads

@@ -85,7 +85,7 @@ public final class LocalState implements ShardState {
                 .compose(filled -> {
                     // Created only now, because the records refer to their folder, which filling it from the tier
                     // replaces.
-                    StreamRecords records = new StreamRecords(data.archive(), machine.disk());
+                    StreamRecords records = StreamRecords.withCopies(data, machine.disk());
                     Archive archive = DiskStart.archive(machine, options, data, steps);
                     SharedFiles files = new SharedFiles(data, records, archive);
                     Optional<ObjectStore> store =
@@ -93,7 +93,9 @@ public final class LocalState implements ShardState {
                     // On a worker: list the folders, open the shared queue, and settle streams that lie in both. Then,
                     // if the tier responds, refuse a directory that is older than the tier.
                     Future<Listed> listed = TierStart.onWorker(vertx, () -> {
-                                StreamRecords.Listing all = DiskStart.list(records, machine.clock());
+                                StreamRecords.Listing all = records.withNewest(
+                                        DiskStart.list(records, machine.clock()),
+                                        machine.clock().wallMs());
                                 SharedFiles.Opened young = files.open(
                                         all.streams(),
                                         Generation.random(machine.random()),

@@ -54,7 +54,8 @@ public final class ClusterStorage extends TieredStorage {
                 store,
                 this::streams,
                 this::removeFromTier,
-                stream -> Future.succeededFuture(tier.isPurging(stream)));
+                stream -> Future.succeededFuture(tier.isPurging(stream)),
+                tier::awaitTombstones);
         registryResync = new RegistryResync(dependencies, records, this::streams);
         ends = new EndWriter(
                 dependencies.liveLog().ends(), epoch, note, new ForEnds(), CallerContext.of(dependencies.vertx()));
@@ -146,6 +147,7 @@ public final class ClusterStorage extends TieredStorage {
     }
 
     private Future<Void> removeFromTier(StreamRecord record, Future<Void> fromDisk) {
+        tier.owesTombstone(record.id(), false);
         return fromDisk.onComplete(removed -> tier.purgeLater(record.id(), record.stripes()))
                 .compose(removed -> tier.storeTombstone(record.id()));
     }
@@ -173,6 +175,7 @@ public final class ClusterStorage extends TieredStorage {
     @Override
     public Future<?> firstListing() {
         for (StreamRecord stream : dependencies.opened().listing().unfinished()) {
+            tier.owesTombstone(stream.id(), false);
             tier.purgeLater(stream.id(), stream.stripes());
         }
         return tier.upload().compose(checked -> tier.reached()).compose(reached -> tier.copyQueue());

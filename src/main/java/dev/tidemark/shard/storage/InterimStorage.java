@@ -7,6 +7,7 @@ import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.FoldMetrics;
 import dev.tidemark.keeper.ArchivedState;
 import dev.tidemark.keeper.Durability;
@@ -25,6 +26,7 @@ import dev.tidemark.stream.AdoptedKeyState;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.Folds;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Objects;
@@ -72,9 +74,17 @@ public final class InterimStorage implements Storage {
                         .tombstones()
                         .map(all -> all.stream()
                                 .anyMatch(text ->
-                                        text.contains(stream.generation().toString()))));
+                                        text.contains(stream.generation().toString()))),
+                this::confirmDeletion);
         interim.table.tombstones().forEach(records::inherit);
         registryResync = new RegistryResync(dependencies, records, attached);
+    }
+
+    /** Only the next owner can store a tombstone in the tier. */
+    private Future<Void> confirmDeletion(StreamName name) {
+        return records.hasTombstone(name)
+                ? Future.failedFuture(TierSync.notInTier("stream '" + name + "' is gone"))
+                : Future.succeededFuture();
     }
 
     @Override

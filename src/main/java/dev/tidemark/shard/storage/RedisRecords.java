@@ -6,6 +6,7 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
@@ -31,6 +32,7 @@ final class RedisRecords implements RecordStore {
     private final Supplier<StreamDirectory> streams;
     private final Function<StreamId, Future<Boolean>> isLeavingTier;
     private final BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval;
+    private final Function<StreamName, Future<Void>> confirmation;
 
     /**
      * The texts of the tombstones that this owner has written to Redis. Each stays until the tier has nothing of its
@@ -42,13 +44,16 @@ final class RedisRecords implements RecordStore {
      * @param local this node's own records, which change after Redis
      * @param afterRemoval gets a record and its removal from this node, and adds the removal from the tier
      * @param isLeavingTier true while a deleted stream's removal from the tier is unfinished
+     * @param confirmation implements {@link #confirmDeletion}
      */
     RedisRecords(
             Storage.Dependencies dependencies,
             RecordStore local,
             Supplier<StreamDirectory> streams,
             BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval,
-            Function<StreamId, Future<Boolean>> isLeavingTier) {
+            Function<StreamId, Future<Boolean>> isLeavingTier,
+            Function<StreamName, Future<Void>> confirmation) {
+        this.confirmation = confirmation;
         this.isLeavingTier = isLeavingTier;
         vertx = dependencies.vertx();
         liveLog = dependencies.liveLog();
@@ -125,6 +130,16 @@ final class RedisRecords implements RecordStore {
     @Override
     public Future<Void> remove(StreamRecord record) {
         return afterRemoval.apply(record, local.remove(record));
+    }
+
+    @Override
+    public Future<Void> confirmDeletion(StreamName name) {
+        return confirmation.apply(name);
+    }
+
+    /** True if Redis has a tombstone for a stream of this name. */
+    boolean hasTombstone(StreamName name) {
+        return tombstones.keySet().stream().anyMatch(stream -> stream.name().equals(name));
     }
 
     /** Adopts a tombstone of the previous owner. */

@@ -102,6 +102,12 @@ public class TieredStorage extends DiskStorage {
                 new ForUploads(),
                 dependencies.clock());
         stop = tier.newStop();
+        dependencies
+                .opened()
+                .listing()
+                .unfinished()
+                .forEach(deleted ->
+                        tier.owesTombstone(deleted.id(), young.queue().catalog().hasTombstone(deleted.id())));
         dependencies.opened().young().own().stream()
                 .findFirst()
                 .ifPresent(queue ->
@@ -194,7 +200,7 @@ public class TieredStorage extends DiskStorage {
 
     @Override
     public RecordStore records() {
-        return new TierTombstoneRecords(store, tier);
+        return new TierTombstoneRecords(store, tier, young.queue().catalog()::hasTombstone);
     }
 
     @Override

@@ -106,6 +106,11 @@ final class StreamUpload {
         return source.settings().equals(recorded) && source.revision() == recordedRevision;
     }
 
+    /** True if the tier is known to have the record of {@link #source}. */
+    boolean hasStoredRecord() {
+        return isRecorded() && !uncompared;
+    }
+
     /** True if {@link #settle} has nothing to do. */
     boolean isSettled() {
         try {

@@ -319,6 +319,27 @@ public final class TierUpload {
         }
     }
 
+    /** Like {@link #uploadNow}, but fails unless the tier has the present record of the stream with these archives. */
+    public void uploadRecord(Collection<Source> ofStream) throws IOException {
+        uploadNow(ofStream);
+        for (Source source : ofStream) {
+            StreamUpload stream = streams.get(source.id());
+            if (source.id().name().isShared()) {
+                copyQueue();
+            } else if (stream == null || !stream.hasStoredRecord()) {
+                throw new IOException("the record of " + source.id() + " isn't stored");
+            }
+        }
+    }
+
+    /** Uploads the deletions that only the shared queue records. */
+    public void uploadQueueDeletions() throws IOException {
+        if (sources.queue().isPresent()) {
+            load();
+            copyQueue();
+        }
+    }
+
     /** Removes the copies of deleted streams, also of those that this server never had. Returns those of which nothing is left. */
     public List<StreamId> remove(Collection<StreamId> deleted) throws IOException {
         load();

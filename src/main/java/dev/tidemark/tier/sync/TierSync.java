@@ -34,19 +34,18 @@ import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -88,7 +87,7 @@ public final class TierSync {
 
     private static final long AWAITED_RETRY_MS = 500;
 
-    /** Longest time for which a client waits for a stream's record or tombstone to reach the tier. */
+    /** Longest time for which a removal waits for its tombstone to reach the tier. */
     private static final long RECORD_MS = 3_000;
 
     /** Time for which retention waits for a tier that is unreachable and not required. */
@@ -227,8 +226,16 @@ public final class TierSync {
 
     private final NewStreamUploads newStreams;
 
-    /** Deleted streams whose clients wait for the tombstones in the tier. Any thread. */
-    private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
+    /** Deleted streams whose tombstones the tier may lack. Any thread. */
+    private final Set<StreamId> unburied = Collections.synchronizedSet(new LinkedHashSet<>());
+
+    /**
+     * Counts the deletions that only the shared queue records. Those of earlier processes count as one. Any thread.
+     */
+    private final AtomicLong queueDeletions = new AtomicLong(1);
+
+    /** The number of those deletions that the tier is known to have. Written on the worker for uploads. */
+    private volatile long uploadedQueueDeletions;
 
     /**
      * The streams that {@link #isUrgent} has found during a round. They are uploaded at its end, without waiting to be
@@ -270,6 +277,8 @@ public final class TierSync {
         this.clock = clock;
         required = options.required();
         isSingle = owner == null;
+        // A cluster's owner has just got its shared queue from the tier.
+        uploadedQueueDeletions = isSingle ? 0 : 1;
         url = options.url();
         this.store = store;
         tier = new Tier(
@@ -549,27 +558,43 @@ public final class TierSync {
         return this;
     }
 
-    /**
-     * Uploads a stream's record for a waiting client. Completes after some seconds at the latest, and a later round
-     * retries.
-     */
+    /** Uploads a stream's record for a client that waits for an erasure. */
     public Future<Void> uploadRecord(LiveStream stream) {
-        if (!metrics().isReached()) {
-            return Future.succeededFuture();
-        }
-        return briefly(uploads.call(() -> {
-            tier.upload.uploadNow(shard.sources(stream));
+        return forClient("the events are erased", () -> {
+            tier.upload.uploadRecord(shard.sources(stream));
             return this;
-        }));
+        });
+    }
+
+    /**
+     * Runs an upload that a client's confirmation needs. Fails with a {@link Problem} unless it succeeds in time. A later
+     * round then does the work.
+     *
+     * @param done the change that is in effect on this server
+     */
+    private Future<Void> forClient(String done, Callable<?> upload) {
+        long sinceNs = clock.monotonicNs();
+        Future<?> uploaded = uploads.call(() -> {
+            // Requests that have ended must not pile up behind a tier that hangs.
+            if (clock.monotonicNs() - sinceNs >= AWAITED_NS) {
+                throw new IOException("it doesn't respond");
+            }
+            return upload.call();
+        });
+        return VertxContexts.timeout(uploaded, AWAITED_NS / 1_000_000)
+                .<Void>mapEmpty()
+                .recover(failure -> Future.failedFuture(notInTier(done).causedBy(failure)));
+    }
+
+    /** The error for a change that is in effect, but that a start from the tier would undo. */
+    public static Problem notInTier(String done) {
+        return Problem.unavailable(
+                Problem.Stored.UNKNOWN, done + ", but object storage doesn't have that yet; send the request again");
     }
 
     /** Completes once each later owner of the shard will find a new stream in the tier. */
     public Future<Void> keepCreation(LiveStream stream) {
         return newStreams.add(stream);
-    }
-
-    private static Future<Void> briefly(Future<?> upload) {
-        return VertxContexts.timeout(upload, RECORD_MS).<Void>mapEmpty().otherwiseEmpty();
     }
 
     /** True if the tier's shared queue has no payload any more that a compaction has removed from the disk. */
@@ -620,18 +645,56 @@ public final class TierSync {
     }
 
     /**
+     * Notes a deletion that the tier may lack.
+     *
+     * @param isOnlyInQueue true if the stream has no folder, so that the shared queue's copy takes its tombstone along
+     */
+    public void owesTombstone(StreamId stream, boolean isOnlyInQueue) {
+        if (isOnlyInQueue) {
+            queueDeletions.incrementAndGet();
+        } else {
+            unburied.add(stream);
+        }
+    }
+
+    /**
      * Stores the tombstone of a deleted stream in the tier, so that the deletion survives a lost disk, or a Redis that
      * goes back. Completes after some seconds at the latest, and a later round retries.
      */
     public Future<Void> storeTombstone(StreamId stream) {
         unburied.add(stream);
-        // One call serves all clients that were waiting in line.
-        Future<?> buried = uploads.call(() -> {
-            tier.upload.bury(
-                    Stream.generate(unburied::poll).takeWhile(Objects::nonNull).toList());
-            return this;
-        });
-        return briefly(buried);
+        return VertxContexts.timeout(uploads.call(this::bury), RECORD_MS)
+                .<Void>mapEmpty()
+                .otherwiseEmpty();
+    }
+
+    /** Completes when the tier has the deletions of all streams that have had a name. */
+    public Future<Void> awaitTombstones(StreamName name) {
+        boolean isOwed = unburied().stream().anyMatch(stream -> stream.name().equals(name))
+                || (uploadedQueueDeletions < queueDeletions.get()
+                        && shard.sharedQueue().isPresent());
+        return !isOwed
+                ? Future.succeededFuture()
+                : forClient("stream '" + name + "' is gone", () -> {
+                    long deletions = queueDeletions.get();
+                    tier.upload.uploadQueueDeletions();
+                    uploadedQueueDeletions = deletions;
+                    return bury();
+                });
+    }
+
+    private List<StreamId> unburied() {
+        synchronized (unburied) {
+            return List.copyOf(unburied);
+        }
+    }
+
+    /** One call serves all clients that were waiting in line. On the worker for uploads. */
+    private TierSync bury() throws IOException {
+        List<StreamId> owed = unburied();
+        tier.upload.bury(owed);
+        owed.forEach(unburied::remove);
+        return this;
     }
 
     /**
@@ -643,7 +706,11 @@ public final class TierSync {
         if (some.isEmpty()) {
             return Future.succeededFuture();
         }
-        return uploads.call(() -> tier.upload.remove(some))
+        return uploads.call(() -> {
+                    List<StreamId> gone = tier.upload.remove(some);
+                    some.forEach(unburied::remove);
+                    return gone;
+                })
                 .compose(gone -> Future.join(gone.stream().map(this::forget).toList()))
                 .mapEmpty();
     }
