@@ -1,11 +1,11 @@
 """A shop with a stream for each order: python3 shop.py COMMAND [ARGUMENT...]. docs/shop.md explains it."""
 
 import contextlib
-import json
 import sqlite3
 import sys
 import time
 from collections.abc import Callable
+from datetime import datetime, timedelta, timezone
 
 import tidemark
 
@@ -39,10 +39,7 @@ def history(order: str) -> None:
 
 
 def delete(order: str) -> None:
-    client.append(order, {"type": "deleted"})
-    for copy in client.read("all-orders", filter=f"@.stream == {json.dumps(order)}", on_gap=warn):
-        if "gap" not in copy.data and copy.data.get("data") != {"type": "deleted"}:
-            client.erase("all-orders", copy.id)
+    client.erase_before(order, datetime.now(timezone.utc) + timedelta(days=1))  # all events, and their copies
     client.delete(order)
 
 
@@ -54,6 +51,8 @@ def project() -> None:
     [after] = db.execute("select cursor from position").fetchone()
     for copy in client.follow("all-orders", after=after, on_gap=warn):
         order, event = copy.data.get("stream"), copy.data.get("data")
+        if copy.data.get("deleted"):
+            event = {"type": "deleted"}
         if not isinstance(event, dict) or "type" not in event:  # such as a gap, or an erased event
             warn(copy.data)
             continue

@@ -72,7 +72,7 @@ export class Eraser {
     return html`<div class="veil" @keydown=${(/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && this.#ask(null)}>
       <div class="card" role="alertdialog" aria-modal="true" aria-labelledby="erase-title">
         <h2 id="erase-title">Erase ${what}?</h2>
-        <p>This can’t be undone. Backups and collections keep their copies.</p>
+        <p>This can’t be undone. Backups keep their copies.</p>
         <div class="actions">
           <button class="danger" @click=${() => this.#attempt(() => this.#erase(path))}>Erase</button>
           <button data-focus @click=${() => this.#ask(null)}>Cancel</button>

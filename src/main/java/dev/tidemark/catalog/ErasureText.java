@@ -1,12 +1,15 @@
 package dev.tidemark.catalog;
 
 import dev.tidemark.event.Aged;
+import dev.tidemark.event.ErasedCopies;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * If age limits have raised the horizon, or a request has named pruned events, it also has {@code "aged":{"requested":"…-1","by_event_age":"…-1","singles":["…-3"]}}. An older
  * server drops that, and exactly the erasures then count as requested.
+ *
+ * <p>A collection may have {@code "copies":{"stamp":…,"sources":{"GENERATION":{"through":"…-2","singles":["…-7"],"last":"…-9"}}}}. An
+ * older server drops that too, and shows the copies that aren't swept.
  */
 final class ErasureText {
     private ErasureText() {}
@@ -43,15 +49,30 @@ final class ErasureText {
                     new JsonObject()
                             .put("requested", aged.requested().entryId())
                             .put("by_event_age", aged.byEventAge().entryId())
-                            .put(
-                                    "singles",
-                                    new JsonArray(aged.singles().stream()
-                                            .map(Position::entryId)
-                                            .toList())));
+                            .put("singles", json(aged.singles())));
+        }
+        if (!erasure.copies().isEmpty()) {
+            json.put("copies", json(erasure.copies()));
         }
         JsonObject proofs = new JsonObject();
         erasure.proofs().forEach((id, cursor) -> proofs.put(id.entryId(), cursor));
         return proofs.isEmpty() ? json : json.put("proofs", proofs);
+    }
+
+    private static JsonArray json(Set<Position> events) {
+        return new JsonArray(events.stream().map(Position::entryId).toList());
+    }
+
+    private static JsonObject json(ErasedCopies copies) {
+        JsonObject sources = new JsonObject();
+        copies.sources()
+                .forEach((generation, source) -> sources.put(
+                        new Generation(generation).toString(),
+                        new JsonObject()
+                                .put("through", source.through().entryId())
+                                .put("singles", json(source.singles()))
+                                .put("last", source.lastCopy().entryId())));
+        return new JsonObject().put("stamp", copies.stamp()).put("sources", sources);
     }
 
     static Erasure of(@Nullable JsonObject json) {
@@ -76,15 +97,38 @@ final class ErasureText {
                 proofs,
                 json.getLong("swept", 0L),
                 json.getLong("since", 0L),
-                aged == null ? Aged.noneBelow(through) : aged(aged));
+                aged == null ? Aged.noneBelow(through) : aged(aged),
+                copies(json.getJsonObject("copies", new JsonObject())));
+    }
+
+    private static ErasedCopies copies(JsonObject json) {
+        NavigableMap<Long, ErasedCopies.Source> sources = new TreeMap<>();
+        json.getJsonObject("sources", new JsonObject()).forEach(one -> {
+            Generation generation = Generation.parseOrNull(one.getKey());
+            if (generation == null) {
+                throw new IllegalArgumentException("'" + one.getKey() + "' is no generation");
+            }
+            JsonObject source = (JsonObject) one.getValue();
+            sources.put(
+                    generation.number(),
+                    new ErasedCopies.Source(
+                            Position.ofEntryId(source.getString("through", "")),
+                            singles(source),
+                            Position.ofEntryId(source.getString("last", ""))));
+        });
+        return ErasedCopies.of(sources, json.getLong("stamp", 0L));
+    }
+
+    private static NavigableSet<Position> singles(JsonObject json) {
+        NavigableSet<Position> singles = new TreeSet<>();
+        json.getJsonArray("singles", new JsonArray()).forEach(id -> singles.add(Position.ofEntryId((String) id)));
+        return singles;
     }
 
     private static Aged aged(JsonObject json) {
-        NavigableSet<Position> singles = new TreeSet<>();
-        json.getJsonArray("singles", new JsonArray()).forEach(id -> singles.add(Position.ofEntryId((String) id)));
         return new Aged(
                 Position.ofEntryId(json.getString("requested", "")),
                 Position.ofEntryId(json.getString("by_event_age", "")),
-                singles);
+                singles(json));
     }
 }

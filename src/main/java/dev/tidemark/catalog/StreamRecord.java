@@ -266,6 +266,7 @@ public record StreamRecord(
     public boolean staysDirect() {
         return settings.containsKey(Setting.COLLECT)
                 || id.name().isOfCheckpoints()
+                || !erasure.copies().isEmpty()
                 || erasure.singles().size() + erasure.aged().singles().size() > YOUNG_SINGLES_MAX;
     }
 

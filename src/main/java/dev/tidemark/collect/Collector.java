@@ -55,6 +55,7 @@ final class Collector {
     private record Barrier(long ticket, Promise<Boolean> passed) {}
 
     final KeeperStream collection;
+    final CopiesUnderWay underWay;
     private final String prefix;
     private final CollectPorts ports;
     private final Appends appends;
@@ -97,6 +98,7 @@ final class Collector {
         walk = new SourceWalk(ports.streams(), prefix, backlog);
         pages = new SourcePages(ports, backlog, this::hasSource, this::wake);
         deletions = new Deletions(collection.name(), ports.loop(), this::wake);
+        underWay = new CopiesUnderWay(collection, ports.loop());
         checkpoints = new Checkpoints(collection, ports, appends);
     }
 
@@ -177,8 +179,8 @@ final class Collector {
         if (copies != null) {
             if (!copies.hasAllOf(source)) {
                 deletions.missed(source);
-                wake();
             }
+            wake();
             copies.positions.remove(source.id().generation());
         }
     }
@@ -197,16 +199,19 @@ final class Collector {
 
     private void step() {
         isStepDue.set(false);
+        boolean isPaused = hasEnded;
         if (hasEnded) {
             pages.close();
         } else {
             String pause = work();
+            isPaused = !pause.isEmpty();
             trouble = !pause.isEmpty() ? pause : !failure.isEmpty() ? failure : pages.trouble();
             if (!pause.isEmpty() || (state != State.READY && state != State.APPENDING)) {
                 pages.drop();
             }
         }
-        deletions.waiting().stream().filter(this::isCopied).forEach(deletions::allow);
+        boolean cannotAppend = isPaused;
+        deletions.waiting().stream().filter(this::isCopied).forEach(source -> deletions.copied(source, cannotAppend));
         while (!barriers.isEmpty() && hasPassed(barriers.iterator().next())) {
             barriers.iterator().next().passed.complete(true);
         }
@@ -322,7 +327,10 @@ final class Collector {
     private void append(Copies known) {
         boolean isSmall = !pages.isFull() && !backlog.isWalking();
         List<SourcePages.Page> batch = pages.takeBatch(known);
-        List<KeeperStream> late = deletions.late();
+        List<KeeperStream> late = deletions.late().stream()
+                .filter(source -> source.isDeleted() || !isCopied(source))
+                .toList();
+        List<KeeperStream> deleted = deletions.toReport(this::isCopied);
         List<NewEvent> events = SourcePages.interleaved(batch);
         for (KeeperStream source : late) {
             Position copied = batch.stream()
@@ -332,6 +340,7 @@ final class Collector {
                     .orElseGet(() -> known.of(source));
             events.add(new CopyFormat(source.id()).ofDeletion(copied, source.newestKnown()));
         }
+        deleted.forEach(source -> events.add(new CopyFormat(source.id()).deleted()));
         if (events.isEmpty()) {
             return;
         }
@@ -343,9 +352,12 @@ final class Collector {
                 wake();
             });
         }
-        Future.succeededFuture(events).compose(known::append).onComplete(stored -> {
+        List<KeeperStream> sources =
+                batch.stream().map(SourcePages.Page::source).toList();
+        underWay.append(sources, known.end(), () -> known.append(events)).onComplete(stored -> {
             batch.forEach(page -> pages.ended(page, stored.succeeded() ? known : null));
             if (stored.succeeded()) {
+                deleted.forEach(deletions::reported);
                 late.forEach(deletions::noticed);
                 checkpoints.copied(
                         batch.stream().mapToLong(SourcePages.Page::bytes).sum());

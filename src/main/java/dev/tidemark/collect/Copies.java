@@ -1,6 +1,7 @@
 package dev.tidemark.collect;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.CopyHead;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.chunk.Chunk;
@@ -64,6 +65,10 @@ final class Copies {
         return !losses.containsAll(collection.snapshot().losses().ofAcknowledged());
     }
 
+    Position end() {
+        return end;
+    }
+
     Position lastCopy() {
         return lastCopy;
     }
@@ -107,7 +112,7 @@ final class Copies {
                 String proof = collection.erasure().proofs().get(chunk.position(i));
                 Cursor cursor = proof != null
                         ? Cursor.parseOrNull(proof)
-                        : CopyFormat.cursorOf(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
+                        : CopyHead.cursorOf(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
                 if (cursor != null) {
                     (loaded == null ? positions : loaded).raise(cursor.generation(), cursor.position());
                 }

@@ -1,5 +1,6 @@
 package dev.tidemark.collect;
 
+import dev.tidemark.event.CopyHead;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventJson;
 import dev.tidemark.event.Limits;
@@ -21,7 +22,6 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The format of a collection's events. Their cursors show how far each source is copied.
@@ -29,17 +29,13 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * copy     {"stream":"orders/17","generation":"…","id":"…","cursor":"…","at":…,"data":…}     or "omitted":true
  * notice   {"stream":"orders/17","generation":"…","cursor":"…","gap":{"from":"…","to":"…","reason":"lost"}}
+ * deletion {"stream":"orders/17","generation":"…","deleted":true}
  * </pre>
  *
- * The notice of a deletion has no cursor. A notice about all sources has only its gap.
+ * The notice for a deleted source's uncopied events has no cursor. A notice about all sources has only its gap.
  */
 final class CopyFormat {
-    private static final String STREAM = "{\"stream\":";
-    private static final String CURSOR = "\"cursor\":\"";
     private static final byte[] OMITTED = ",\"omitted\":true}".getBytes(StandardCharsets.US_ASCII);
-    /** Most bytes from the end of the name to the end of the cursor. */
-    private static final int HEAD_BYTES_MAX = 128;
-
     private final StreamId source;
     private final byte[] head;
 
@@ -47,7 +43,7 @@ final class CopyFormat {
         this.source = source;
         // A name has no control characters.
         String name = source.name().value().replace("\\", "\\\\").replace("\"", "\\\"");
-        head = (STREAM + '"' + name + "\",\"generation\":\"" + source.generation() + "\",")
+        head = (CopyHead.STREAM + '"' + name + "\",\"generation\":\"" + source.generation() + "\",")
                 .getBytes(StandardCharsets.UTF_8);
     }
 
@@ -89,7 +85,7 @@ final class CopyFormat {
                 return NewEvent.json(copy);
             }
         }
-        byte[] bare = new byte[EventJson.bytesMax(chunk.type(i), OMITTED, 0, 0) + HEAD_BYTES_MAX];
+        byte[] bare = new byte[EventJson.bytesMax(chunk.type(i), OMITTED, 0, 0) + CopyHead.BYTES_MAX];
         int end = EventJson.writeHead(
                 source.generation(), chunk.ms(i), chunk.seq(i), chunk.time(i), chunk.late(i), chunk.type(i), bare, 0);
         System.arraycopy(OMITTED, 0, bare, end, OMITTED.length);
@@ -105,7 +101,8 @@ final class CopyFormat {
 
     private NewEvent notice(Gap gap, Position reached) {
         return notice(
-                new String(head, StandardCharsets.UTF_8) + CURSOR + new Cursor(source.generation(), reached) + "\",",
+                new String(head, StandardCharsets.UTF_8) + CopyHead.CURSOR + new Cursor(source.generation(), reached)
+                        + "\",",
                 gap.from(),
                 gap.to(),
                 gap.reason().text());
@@ -118,6 +115,12 @@ final class CopyFormat {
                 copied,
                 last.isAfter(copied) ? last : Position.ZERO,
                 "deleted");
+    }
+
+    /** The event that reports the source's deletion. It is plain data, because nothing is missing. */
+    NewEvent deleted() {
+        return NewEvent.json(
+                (new String(head, StandardCharsets.UTF_8) + "\"deleted\":true}").getBytes(StandardCharsets.UTF_8));
     }
 
     /** The notice that copies may be missing for the events that any source had at the time of a position. */
@@ -142,18 +145,5 @@ final class CopyFormat {
                 ? position
                 : Objects.requireNonNull(Cursor.parseOrNull(new Cursor(generation, position).toString()))
                         .position();
-    }
-
-    /** The source's cursor in a payload; null if there is none. */
-    static @Nullable Cursor cursorOf(byte[] bytes, int from, int length) {
-        if (length <= STREAM.length()
-                || !new String(bytes, from, STREAM.length(), StandardCharsets.ISO_8859_1).equals(STREAM)) {
-            return null;
-        }
-        int rest = new JsonScanner(bytes).string(from + STREAM.length(), from + length);
-        String fields =
-                new String(bytes, rest, Math.min(HEAD_BYTES_MAX, from + length - rest), StandardCharsets.ISO_8859_1);
-        int at = fields.indexOf(CURSOR) + CURSOR.length();
-        return at < CURSOR.length() ? null : Cursor.parseOrNull(fields.substring(at, fields.indexOf('"', at)));
     }
 }

@@ -14,9 +14,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
-/** The sources whose deletions wait for one collection. Each gets its last copies, or else a notice. On the collector's loop. */
+/** The sources whose deletions wait for one collection. Each gets its last copies, or else a notice, and then an event that reports the deletion. On the collector's loop. */
 final class Deletions {
     /** Longest wait for the copies. The wait for the notice, {@link #NOTICE_MS}, follows. */
     private static final long COPY_MS = 2_000;
@@ -29,6 +31,9 @@ final class Deletions {
     private final Map<KeeperStream, Promise<Void>> waiting = new LinkedHashMap<>();
     /** The sources that need a notice. */
     private final Set<KeeperStream> late = new LinkedHashSet<>();
+
+    /** The sources whose deletion no event reports yet. */
+    private final Set<KeeperStream> unreported = new LinkedHashSet<>();
 
     private final Set<KeeperStream> noticed = Collections.newSetFromMap(new WeakHashMap<>());
 
@@ -49,6 +54,10 @@ final class Deletions {
         Promise<Void> safe = Promise.promise();
         waiting.put(source, safe);
         noticed.remove(source);
+        // A spread stream's head is deleted last, and stands for all members.
+        if (!source.record().followsAHead()) {
+            unreported.add(source);
+        }
         Runnable cancelNotice = loop.schedule(COPY_MS, () -> {
             late.add(source);
             wake.run();
@@ -60,6 +69,9 @@ final class Deletions {
             cancelRefusal.run();
             waiting.remove(source);
             late.remove(source);
+            if (ended.failed()) {
+                unreported.remove(source);
+            }
         });
     }
 
@@ -67,8 +79,33 @@ final class Deletions {
         return List.copyOf(waiting.keySet());
     }
 
-    void allow(KeeperStream source) {
+    /**
+     * Lets a source go whose events are all copied. A deletion may be the remedy for a full disk or Redis, so its report
+     * may follow later.
+     *
+     * @param isPaused true if nothing can be appended now
+     */
+    void copied(KeeperStream source, boolean isPaused) {
+        if (isPaused || !unreported.contains(source) || late.contains(source)) {
+            allow(source);
+        }
+    }
+
+    private void allow(KeeperStream source) {
         Optional.ofNullable(waiting.get(source)).ifPresent(Promise::tryComplete);
+    }
+
+    /** The sources whose deletion can be reported now, after all their copies and notices. */
+    List<KeeperStream> toReport(Predicate<KeeperStream> isCopied) {
+        return unreported.stream()
+                .filter(source -> source.isDeleted()
+                        || late.contains(source)
+                        || (waiting.containsKey(source) && isCopied.test(source)))
+                .toList();
+    }
+
+    void reported(KeeperStream source) {
+        unreported.remove(source);
     }
 
     /**
@@ -83,7 +120,7 @@ final class Deletions {
 
     /** True while a source is deleted, and no notice reports that yet. */
     boolean owesNotice() {
-        return late.stream().anyMatch(KeeperStream::isDeleted);
+        return Stream.concat(late.stream(), unreported.stream()).anyMatch(KeeperStream::isDeleted);
     }
 
     List<KeeperStream> late() {

@@ -1,5 +1,6 @@
 package dev.tidemark.collect;
 
+import dev.tidemark.event.CopyHead;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.CollectionHooks;
 import dev.tidemark.keeper.KeeperStream;
@@ -173,6 +174,14 @@ public final class ShardCollections implements CollectionHooks {
     }
 
     @Override
+    public Future<Void> awaitCopiesUnderWay(KeeperStream source) {
+        return onLoop(() -> Future.all(of(source).stream()
+                        .map(one -> one.underWay.await(source))
+                        .toList())
+                .mapEmpty());
+    }
+
+    @Override
     public Future<Collected> collected(KeeperStream collection, long waitMs) {
         Collector collector = find(collection);
         return collector == null
@@ -182,7 +191,7 @@ public final class ShardCollections implements CollectionHooks {
 
     /** The source's cursor in the payload of a copy; empty if there is none. */
     public static String proofOf(byte[] copy) {
-        return Objects.toString(CopyFormat.cursorOf(copy, 0, copy.length), "");
+        return Objects.toString(CopyHead.cursorOf(copy, 0, copy.length), "");
     }
 
     /** Age of the oldest waiting work. */

@@ -1,5 +1,6 @@
 package dev.tidemark.collect;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
@@ -31,8 +32,12 @@ final class SourcePages {
     private static final int BATCH_EVENTS = 4_096;
     private static final int BATCH_BYTES = 1 << 20;
     private static final long RETRY_MS = 1_000;
+    private static final long ERASING_RETRY_MS = 10;
 
-    /** @param after the source's position before the page */
+    /**
+     * @param after the source's position before the page
+     * @param erasure the source's erasures before the read
+     */
     record Page(
             Backlog.Work work,
             KeeperStream source,
@@ -40,7 +45,8 @@ final class SourcePages {
             Position through,
             List<NewEvent> events,
             long bytes,
-            boolean isLast) {}
+            boolean isLast,
+            Erasure erasure) {}
 
     private final CollectPorts ports;
     private final Backlog backlog;
@@ -128,13 +134,14 @@ final class SourcePages {
     }
 
     private Future<Page> read(Backlog.Work work, KeeperStream source, Position after, Position end) {
+        Erasure erasure = source.erasure();
         Generation generation = source.id().generation();
         if (work.goal == null || !work.goal.generation().equals(generation)) {
             work.goal = new Cursor(generation, CopyFormat.asInCursor(generation, end));
         }
         Position goal = work.goal.position();
         if (!goal.isAfter(after)) {
-            return Future.succeededFuture(new Page(work, source, after, after, List.of(), 0, true));
+            return Future.succeededFuture(new Page(work, source, after, after, List.of(), 0, true, erasure));
         }
         int sharers = Math.min(READS_MAX, backlog.size());
         return ports.page(
@@ -148,7 +155,14 @@ final class SourcePages {
                             .mapToLong(event -> event.payload().length)
                             .sum();
                     return new Page(
-                            work, source, after, through, events, bytes, page.bounded() || !through.isBefore(goal));
+                            work,
+                            source,
+                            after,
+                            through,
+                            events,
+                            bytes,
+                            page.bounded() || !through.isBefore(goal),
+                            erasure);
                 });
     }
 
@@ -176,6 +190,9 @@ final class SourcePages {
             // The position has changed if an append was stored that had seemed to fail, or if copies were lost.
             if (page.source.isDeleted() || !copies.of(page.source).equals(page.after)) {
                 requeue(page.work);
+            } else if (page.source.erasing.isUnderWay() || !page.erasure.equals(page.source.erasure())) {
+                // The page may have payloads that are erased by now.
+                ports.loop().schedule(ERASING_RETRY_MS, () -> requeue(page.work));
             } else {
                 batch.add(page);
                 events += page.events.size();

@@ -2,8 +2,10 @@ package dev.tidemark.erase;
 
 import dev.tidemark.event.Aged;
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.ErasedCopies;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.ReservedType;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
@@ -23,6 +25,7 @@ import java.lang.annotation.Target;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +40,7 @@ public final class ErasureRecorder implements EraseCalls {
     private static final int SHARD_SINGLES_MAX = 1_000_000;
     private static final int CHECKPOINT_POLLS = 30;
     private static final long POLL_MS = 250;
+    private static final byte[] NO_PAYLOAD = {};
 
     private final ErasePorts ports;
     private final Sweeper sweeper;
@@ -96,12 +100,16 @@ public final class ErasureRecorder implements EraseCalls {
 
     @Override
     public Future<Void> eraseThrough(StreamId id, Position bound) {
-        return raiseHorizon(id, bound, Aged.Cause.REQUEST)
-                .compose(raised -> of(id, stream -> {
+        return of(
+                id,
+                stream -> horizonAt(stream, bound, Aged.Cause.REQUEST).compose(raise -> {
                     Position missing = missingThrough(stream, bound);
-                    return markRequested(stream, erasure -> erasure.requestedThrough(bound, missing));
-                }))
-                .compose(marked -> uploadRecord(id));
+                    UnaryOperator<Erasure> change =
+                            erasure -> raise.apply(erasure).requestedThrough(bound, missing);
+                    Position last = Position.min(
+                            bound, change.apply(stream.erasure()).aged().requested());
+                    return request(stream, ErasedCopies.Source.through(last), change);
+                }));
     }
 
     /** The end of the pruned or lost ranges that begin below a bound. A backup may still have their events. */
@@ -113,19 +121,74 @@ public final class ErasureRecorder implements EraseCalls {
                 .reduce(ports.reads().prunedThrough(stream), Position::max);
     }
 
-    /** Records a request for events that are gone already. If only a limit has removed them, a restore could bring them back. */
-    private Future<Void> markRequested(KeeperStream stream, UnaryOperator<Erasure> change) {
-        return change.apply(stream.erasure()).equals(stream.erasure())
-                ? Future.succeededFuture()
-                : writes.revise(stream, change);
+    /**
+     * Records a client's request, first in the collections that copy the stream. So no kill leaves the copy of an event
+     * that its source hides. Completes when the tier has all these records, because a start from there would otherwise
+     * bring the events back.
+     *
+     * @param erased the events whose copies are erased
+     */
+    private Future<Void> request(KeeperStream stream, ErasedCopies.Source erased, UnaryOperator<Erasure> change) {
+        // Throws a refusal before anything is erased.
+        boolean isRepeated = change.apply(stream.erasure()).equals(stream.erasure());
+        return ports.reads()
+                .followers
+                .await(stream)
+                .compose(delivered -> stream.erasing.withoutCopying(() -> ports.streams()
+                        .awaitCopiesUnderWay(stream)
+                        .compose(stored -> eraseCopies(stream, erased, isRepeated))
+                        .compose(collections -> write(stream, change).map(collections))))
+                .compose(collections -> Future.join(Stream.concat(collections.stream(), Stream.of(stream))
+                        .map(one -> ports.targetsOrRefuse().uploadRecord(one))
+                        .toList()))
+                .mapEmpty();
     }
 
-    /**
-     * Uploads the stream's record, so that a start from the tier doesn't bring back events whose erasure was confirmed
-     * to a client.
-     */
-    private Future<Void> uploadRecord(StreamId id) {
-        return of(id, stream -> ports.targetsOrRefuse().uploadRecord(stream).mapEmpty());
+    /** Returns the collections, or their members in this shard, which has all copies of its own sources. */
+    private Future<List<KeeperStream>> eraseCopies(
+            KeeperStream source, ErasedCopies.Source erased, boolean isRepeated) {
+        Generation generation = source.id().generation();
+        List<KeeperStream> collections = ports.streams().collectionsOf(source).stream()
+                .flatMap(name -> Stream.ofNullable(ports.streams().find(new StreamName(name))))
+                .toList();
+        Function<KeeperStream, Future<Void>> erase =
+                collection -> collection.open().compose(opened -> {
+                    ErasedCopies more = ErasedCopies.of(generation, erased.withLastCopy(collection.newest()));
+                    return revise(collection, erasure -> withCopies(collection, erasure, more));
+                });
+        return Future.join(collections.stream()
+                        .filter(collection -> !erased.equals(ErasedCopies.Source.through(Position.ZERO)))
+                        .filter(collection ->
+                                !isRepeated || !collection.erasure().copies().name(generation, erased))
+                        .map(collection -> erase.apply(collection).recover(failure -> asRetry(failure)))
+                        .toList())
+                .map(collections);
+    }
+
+    /** The client must not take a collection's "not found" for that of its own stream. */
+    private static Future<Void> asRetry(Throwable failure) {
+        return Future.failedFuture(
+                Problem.isNotFound(failure)
+                        ? Problem.unavailable(
+                                Problem.Stored.NO, "a collection of the stream is being deleted; try again")
+                        : failure);
+    }
+
+    private Erasure withCopies(KeeperStream collection, Erasure erasure, ErasedCopies more) {
+        Erasure next = erasure.with(more, ports.clock().wallMs());
+        if (isTooLarge(erasure, next)) {
+            next = next.withoutCopiesThrough(ports.reads().prunedThrough(collection));
+        }
+        if (isTooLarge(erasure, next)) {
+            throw conflict("collection '" + collection.name() + "' has recorded as many erasures as are allowed ("
+                    + SINGLES_MAX + "); erasing its events before an id makes room");
+        }
+        return next;
+    }
+
+    private boolean isTooLarge(Erasure before, Erasure next) {
+        int more = next.entries() - before.entries();
+        return more > 0 && (next.entries() > SINGLES_MAX || sweeper.singles() + more > SHARD_SINGLES_MAX);
     }
 
     /** Erases the events up to a bound, and doesn't wait for the tier to have the record. */
@@ -249,44 +312,6 @@ public final class ErasureRecorder implements EraseCalls {
 
     @Override
     public Future<Void> eraseEvent(StreamId id, Position event) {
-        return addSingle(id, event)
-                .recover(failure -> failure instanceof Problem gone && gone.kind() == Problem.Kind.EXPIRED
-                        ? markIfPruned(id, event)
-                                .compose(isMarked -> unlessBlank(
-                                        id,
-                                        event,
-                                        isMarked ? gone.saying(gone.detail() + "; " + Erasures.RECORDED) : gone))
-                        : Future.failedFuture(failure))
-                .compose(added -> uploadRecord(id));
-    }
-
-    /** True if the event is pruned, and the request is recorded. */
-    private Future<Boolean> markIfPruned(StreamId id, Position event) {
-        return of(
-                id,
-                stream -> event.isAfter(ports.reads().prunedThrough(stream))
-                        ? Future.succeededFuture(false)
-                        : markRequested(stream, erasure -> erasure.requested(event))
-                                .compose(marked -> uploadRecord(id))
-                                .map(true));
-    }
-
-    /**
-     * Fails with {@code gone} unless the event is a blank. The record doesn't list an imported blank, but erasing one
-     * succeeds, as a repeated erasure does.
-     */
-    private Future<Void> unlessBlank(StreamId id, Position event, Problem gone) {
-        return ports.reads()
-                .scan(id.name(), new PositionRange(event.previous(), event, 1, false))
-                .compose(scan -> scan.next(1, 1))
-                .compose(page -> page.events().stream()
-                                .anyMatch(slice ->
-                                        ReservedType.isErased(slice.chunk().type(slice.from())))
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(gone));
-    }
-
-    private Future<Void> addSingle(StreamId id, Position event) {
         return of(id, stream -> {
             if (stream.settings().value(Setting.CONTENT_TYPE) instanceof String type
                     && !ContentType.base(type).equals(ContentType.JSON)) {
@@ -294,20 +319,49 @@ public final class ErasureRecorder implements EraseCalls {
                         + " can't show that one event is erased; allowed is to erase all events up to it");
             }
             return stream.erasure().covers(event)
-                    ? markRequested(
-                            stream, erasure -> erasure.with(event, ports.clock().wallMs()))
+                    ? addSingle(stream, event, NO_PAYLOAD)
                     : ports.reads()
                             .event(id.name(), id.generation().idText(event))
-                            .compose(found -> {
-                                if (ReservedType.is(found.type())) {
-                                    throw conflict("a finish or a notice can't be erased");
-                                }
-                                return awaitDurable(stream, event)
-                                        .compose(kept -> revise(
-                                                stream,
-                                                erasure -> withSingle(stream, erasure, event, found.payload())));
-                            });
+                            .compose(
+                                    found -> {
+                                        if (ReservedType.is(found.type())) {
+                                            throw conflict("a finish or a notice can't be erased");
+                                        }
+                                        return awaitDurable(stream, event)
+                                                .compose(kept -> addSingle(stream, event, found.payload()));
+                                    },
+                                    failure -> eraseUnreadable(stream, event, failure));
         });
+    }
+
+    /** Erases an event that is pruned, missing or a blank. A backup or a collection may have its payload. */
+    private Future<Void> eraseUnreadable(KeeperStream stream, Position event, Throwable failure) {
+        if (!(failure instanceof Problem gone) || gone.kind().retryable()) {
+            return Future.failedFuture(failure);
+        }
+        ErasedCopies.Source copies = ErasedCopies.Source.single(event);
+        if (gone.kind() == Problem.Kind.EXPIRED && !event.isAfter(ports.reads().prunedThrough(stream))) {
+            return request(stream, copies, erasure -> erasure.requested(event))
+                    .compose(marked -> Future.failedFuture(gone.saying(gone.detail() + "; " + Erasures.RECORDED)));
+        }
+        return ports.reads()
+                .scan(stream.name(), new PositionRange(event.previous(), event, 1, false))
+                .compose(scan -> scan.next(1, 1))
+                .compose(page -> {
+                    if (page.events().isEmpty()) {
+                        return page.gaps().isEmpty() ? Future.failedFuture(gone) : addSingle(stream, event, NO_PAYLOAD);
+                    }
+                    // The record doesn't list an imported blank, but erasing one succeeds, as a repeated erasure does.
+                    Slice found = page.events().get(0);
+                    return ReservedType.isErased(found.chunk().type(found.from()))
+                            ? request(stream, copies, UnaryOperator.identity())
+                            : Future.failedFuture(gone);
+                });
+    }
+
+    private Future<Void> addSingle(KeeperStream stream, Position event, byte[] payload) {
+        return request(
+                stream, ErasedCopies.Source.single(event), erasure -> withSingle(stream, erasure, event, payload));
     }
 
     private Erasure withSingle(KeeperStream stream, Erasure erasure, Position event, byte[] payload) {
@@ -316,8 +370,7 @@ public final class ErasureRecorder implements EraseCalls {
             return blanked;
         }
         Erasure next = stream.settings().isCollection() ? blanked.withProof(event, proofOf.apply(payload)) : blanked;
-        if (next.entries() > SINGLES_MAX
-                || sweeper.singles() + next.entries() - erasure.entries() > SHARD_SINGLES_MAX) {
+        if (isTooLarge(erasure, next)) {
             throw conflict("allowed are " + SINGLES_MAX + " single erased events in a stream, and " + SHARD_SINGLES_MAX
                     + " in a shard, and those of a collection count twice; erasing all events before an id makes room");
         }
@@ -377,17 +430,20 @@ public final class ErasureRecorder implements EraseCalls {
 
     /** Records an erasure, once the live followers have the events that it hides. */
     private Future<Void> revise(KeeperStream stream, UnaryOperator<Erasure> change) {
-        if (change.apply(stream.erasure()).equals(stream.erasure())) {
+        return change.apply(stream.erasure()).equals(stream.erasure())
+                ? Future.succeededFuture()
+                : ports.reads().followers.await(stream).compose(delivered -> write(stream, change));
+    }
+
+    private Future<Void> write(KeeperStream stream, UnaryOperator<Erasure> change) {
+        Erasure next = change.apply(stream.erasure());
+        if (next.equals(stream.erasure())) {
             return Future.succeededFuture();
         }
         String trouble = ports.clock().trouble();
-        if (!trouble.isEmpty()) {
+        if (!trouble.isEmpty() && next.stamp() != stream.erasure().stamp()) {
             throw Problem.clock(Problem.Stored.NO, trouble);
         }
-        return ports.reads()
-                .followers
-                .await(stream)
-                .compose(delivered -> writes.revise(stream, change))
-                .andThen(ended -> announce(stream));
+        return writes.revise(stream, change).andThen(ended -> announce(stream));
     }
 }

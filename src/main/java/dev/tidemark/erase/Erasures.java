@@ -13,23 +13,19 @@ import dev.tidemark.read.Seam;
 import dev.tidemark.read.View;
 import dev.tidemark.retention.FoldRequests;
 import io.vertx.core.Future;
-import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Erases events of any stream for a client. Each member of a spread stream erases its own. Any event loop. */
 public final class Erasures {
     /** The end of the problem's text for a pruned event. Only the text shows that, because it may come from another node. */
     static final String RECORDED = "the request is recorded: after the next backup, no restore brings the event back";
 
-    /**
-     * The stream's state after an erasure.
-     *
-     * @param collections the names of the collections that keep their copies
-     */
-    public record Result(Seam seam, List<String> collections) {}
+    /** The stream's state after an erasure. */
+    public record Result(Seam seam) {}
 
     private final BiFunction<StreamName, Integer, EraseCalls> members;
     private final Reads reads;
@@ -116,11 +112,28 @@ public final class Erasures {
         return erasing.transform(ended -> Future.join(erasing, report.get()));
     }
 
+    /** Lets the groups of the stream and of its collections drop what they have read ahead. */
+    private Future<?> report(EraseCalls.Target target) {
+        Stream<Future<Void>> ofCollections = target.collections().stream()
+                .map(StreamName::new)
+                .map(name -> {
+                    EraseCalls home = members.apply(name, 0);
+                    return home.target(name)
+                            .compose(collection -> home.erased(collection.id()))
+                            .recover(failure -> Problem.isNotFound(failure)
+                                    ? Future.succeededFuture()
+                                    : Future.failedFuture(failure));
+                });
+        return Future.join(Stream.concat(
+                        Stream.of(members.apply(target.id().name(), 0).erased(target.id())), ofCollections)
+                .toList());
+    }
+
     private Future<Result> run(StreamName name, Function<EraseCalls.Target, Future<?>> erase) {
         EraseCalls home = members.apply(name, 0);
         return home.target(name)
-                .compose(target -> reportAfter(erase.apply(target), () -> home.erased(target.id()))
+                .compose(target -> reportAfter(erase.apply(target), () -> report(target))
                         .compose(reported -> reads.seam(name))
-                        .map(seam -> new Result(seam, target.collections())));
+                        .map(Result::new));
     }
 }

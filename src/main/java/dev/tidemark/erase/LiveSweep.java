@@ -2,7 +2,6 @@ package dev.tidemark.erase;
 
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
-import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.KeeperStream;
@@ -86,8 +85,7 @@ final class LiveSweep implements TargetSweep.Steps {
                     .onComplete(
                             page -> {
                                 Position entry = page.events().stream()
-                                        .filter(event ->
-                                                erasure.covers(event.id()) && !ReservedType.isErased(event.type()))
+                                        .filter(erasure::hides)
                                         .map(Event::entry)
                                         .reduce(last, Position::max);
                                 if (page.full() && page.last().ms() <= endMs) {

@@ -21,6 +21,7 @@ import java.util.TreeSet;
  * @param swept no file has the payloads of the erasures up to this stamp
  * @param sinceMs stamp of the oldest erasure that isn't swept, or an earlier one; 0 if there is none
  * @param aged the requests that a restore must honour, beside the events that only limits have removed
+ * @param copies in a collection, the erasures in its sources
  */
 public record Erasure(
         Horizon horizon,
@@ -28,7 +29,8 @@ public record Erasure(
         NavigableMap<Position, String> proofs,
         long swept,
         long sinceMs,
-        Aged aged) {
+        Aged aged,
+        ErasedCopies copies) {
     public static final Erasure NONE =
             new Erasure(new Horizon(Position.ZERO, 0, Position.ZERO, 0), new TreeMap<>(), new TreeMap<>(), 0, 0);
 
@@ -41,7 +43,7 @@ public record Erasure(
             NavigableMap<Position, String> proofs,
             long swept,
             long sinceMs) {
-        this(horizon, singles, proofs, swept, sinceMs, Aged.noneBelow(horizon.last));
+        this(horizon, singles, proofs, swept, sinceMs, Aged.noneBelow(horizon.last), ErasedCopies.NONE);
     }
 
     /**
@@ -58,7 +60,7 @@ public record Erasure(
     }
 
     public boolean isEmpty() {
-        return horizon.stamp == 0 && singles.isEmpty();
+        return horizon.stamp == 0 && singles.isEmpty() && copies.isEmpty();
     }
 
     /** False if nothing was erased, and nobody has asked to erase pruned events. */
@@ -70,18 +72,28 @@ public record Erasure(
         return sinceMs == 0;
     }
 
-    /** The size that limits count: single events, and their proofs. */
+    /** The size that limits count: single events, their proofs, and the erasures in sources. */
     public int entries() {
-        return singles.size() + proofs.size();
+        return singles.size() + proofs.size() + copies.entries();
     }
 
-    /** The newest erased event. */
+    /** No later event is erased. */
     public Position highest() {
-        return singles.isEmpty() ? through() : singles.lastKey();
+        return Position.max(singles.isEmpty() ? through() : singles.lastKey(), copies.last());
     }
 
+    /** True if an event is erased by its id. {@link #hides} also knows the erasures in a collection's sources. */
     public boolean covers(Position event) {
         return !event.isAfter(through()) || singles.containsKey(event);
+    }
+
+    /** True if an event is erased, and isn't a blank yet. */
+    public boolean hides(Event event) {
+        return !ReservedType.isErased(event.type()) && (covers(event.id()) || isErasedCopy(event));
+    }
+
+    private boolean isErasedCopy(Event event) {
+        return copies.cover(event.id(), event.type(), event.payload(), 0, event.payload().length);
     }
 
     /** The newest stamp of all. */
@@ -94,7 +106,11 @@ public record Erasure(
         return isEmpty() || !last.isAfter(after)
                 ? 0
                 : singles.subMap(after, false, last, true).values().stream()
-                        .reduce(after.isBefore(through()) ? horizon.stamp : 0, Math::max);
+                        .reduce(
+                                Math.max(
+                                        after.isBefore(through()) ? horizon.stamp : 0,
+                                        after.isBefore(copies.last()) ? copies.stamp() : 0),
+                                Math::max);
     }
 
     // ---- changes
@@ -114,7 +130,8 @@ public record Erasure(
                         new TreeMap<>(proofs.tailMap(last, false)),
                         swept,
                         isSwept() ? stamp : sinceMs,
-                        aged.with(singles.headMap(last, true).keySet()).through(last, cause))
+                        aged.with(singles.headMap(last, true).keySet()).through(last, cause),
+                        cause == Aged.Cause.REQUEST ? copies.above(last) : copies)
                 : this;
     }
 
@@ -138,7 +155,7 @@ public record Erasure(
     }
 
     private Erasure with(Aged other) {
-        return new Erasure(horizon, singles, proofs, swept, sinceMs, other);
+        return new Erasure(horizon, singles, proofs, swept, sinceMs, other, copies);
     }
 
     /** With a lower horizon, for a restore that brings aged events back. Requested single erasures stay. */
@@ -146,7 +163,7 @@ public record Erasure(
         NavigableMap<Position, Long> all = new TreeMap<>(singles);
         aged.singles().tailSet(last, false).forEach(event -> all.put(event, horizon.stamp));
         Horizon lower = last.equals(Position.ZERO) ? NONE.horizon : new Horizon(last, events, next, horizon.stamp);
-        Erasure unswept = new Erasure(lower, all, proofs, 0, stamp(), aged.below(last));
+        Erasure unswept = new Erasure(lower, all, proofs, 0, stamp(), aged.below(last), copies);
         return unswept.isEmpty() ? NONE : unswept;
     }
 
@@ -157,7 +174,30 @@ public record Erasure(
         long stamp = Math.max(nowMs, stamp() + 1);
         NavigableMap<Position, Long> more = new TreeMap<>(singles);
         more.put(event, stamp);
-        return new Erasure(horizon, more, proofs, swept, isSwept() ? stamp : sinceMs, aged);
+        return new Erasure(horizon, more, proofs, swept, isSwept() ? stamp : sinceMs, aged, copies);
+    }
+
+    /** With more erasures in a collection's sources; this one if it has them all. */
+    public Erasure with(ErasedCopies more, long nowMs) {
+        long stamp = Math.max(nowMs, stamp() + 1);
+        ErasedCopies all = copies.and(more.above(aged.requested()), stamp);
+        return all.equals(copies)
+                ? this
+                : new Erasure(horizon, singles, proofs, swept, isSwept() ? stamp : sinceMs, aged, all);
+    }
+
+    /**
+     * Forgets the sources whose erased copies are gone. All events up to there then count as requested, so that no
+     * restore brings these copies back.
+     */
+    public Erasure withoutCopiesThrough(Position pruned) {
+        Position gone = Position.max(through(), pruned);
+        Position last = copies.sources().values().stream()
+                .map(ErasedCopies.Source::lastCopy)
+                .filter(copy -> !copy.isAfter(gone))
+                .reduce(Position.ZERO, Position::max);
+        return new Erasure(
+                horizon, singles, proofs, swept, sinceMs, aged.through(last, Aged.Cause.REQUEST), copies.above(last));
     }
 
     public Erasure withProof(Position copy, String cursor) {
@@ -166,14 +206,20 @@ public record Erasure(
         }
         NavigableMap<Position, String> more = new TreeMap<>(proofs);
         more.put(copy, cursor);
-        return new Erasure(horizon, singles, more, swept, sinceMs, aged);
+        return new Erasure(horizon, singles, more, swept, sinceMs, aged, copies);
     }
 
     /** Records the event after a horizon, unless the horizon has moved. */
     public Erasure followedBy(Position last, Position next) {
         return last.equals(through())
                 ? new Erasure(
-                        new Horizon(last, horizon.events, next, horizon.stamp), singles, proofs, swept, sinceMs, aged)
+                        new Horizon(last, horizon.events, next, horizon.stamp),
+                        singles,
+                        proofs,
+                        swept,
+                        sinceMs,
+                        aged,
+                        copies)
                 : this;
     }
 
@@ -192,13 +238,14 @@ public record Erasure(
                         proofs,
                         swept,
                         isSwept() ? stamp : sinceMs,
-                        aged)
+                        aged,
+                        copies)
                 : this;
     }
 
     /** @param beganMs time at which the sweep took the erasures up to that stamp */
     public Erasure sweptThrough(long stamp, long beganMs) {
-        return new Erasure(horizon, singles, proofs, stamp, stamp() > stamp ? beganMs : 0, aged);
+        return new Erasure(horizon, singles, proofs, stamp, stamp() > stamp ? beganMs : 0, aged, copies);
     }
 
     /** The erasures of two members of a spread stream, as those of one stream that is still to be swept. */
@@ -218,7 +265,9 @@ public record Erasure(
                 both,
                 NONE.proofs,
                 0,
-                Math.max(stamp(), other.stamp()));
+                Math.max(stamp(), other.stamp()),
+                Aged.noneBelow(last),
+                copies.and(other.copies, Math.max(copies.stamp(), other.copies.stamp())));
     }
 
     /**
@@ -247,7 +296,14 @@ public record Erasure(
         }
         long since = old.isSwept() && blanks.size() > old.singles.size() ? stamp : old.sinceMs;
         return new Erasure(
-                old.horizon, blanks, cursors, swept, since, requests.with(lacking.headSet(old.through(), true)));
+                        old.horizon,
+                        blanks,
+                        cursors,
+                        swept,
+                        since,
+                        requests.with(lacking.headSet(old.through(), true)),
+                        old.copies)
+                .with(other.copies, laterMs);
     }
 
     /** True if {@link #withRequestsOf} would change anything. */
@@ -259,7 +315,8 @@ public record Erasure(
 
     /** The event, or its <b>blank</b>: the same without its payload. */
     public Event apply(Event event) {
-        return covers(event.id())
+        boolean isCovered = covers(event.id());
+        return isCovered || isErasedCopy(event)
                 ? new Event(
                         event.id(),
                         event.entry(),
@@ -268,7 +325,7 @@ public record Erasure(
                         event.late(),
                         ReservedType.ERASED,
                         event.extras(),
-                        BLANK)
+                        isCovered ? BLANK : CopyHead.blankOf(event.payload()))
                 : event;
     }
 
@@ -283,7 +340,10 @@ public record Erasure(
             Chunk chunk = slice.chunk();
             int from = slice.from();
             for (int i = from; i < slice.to(); i++) {
-                if (covers(chunk.position(i))) {
+                Position id = chunk.position(i);
+                if (covers(id)
+                        || copies.cover(
+                                id, chunk.type(i), chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i))) {
                     shown.add(new Slice(chunk, from, i));
                     shown.add(blank(chunk, i));
                     from = i + 1;

@@ -63,9 +63,6 @@ final class EraseRoutes {
         exchange.on(erasing, result -> {
             JsonOut json = new JsonOut(512).ascii("{\"stream\":").string(name.value());
             state(result.seam(), json);
-            if (!result.collections().isEmpty()) {
-                json.ascii(",\"hint\":").string(CopiesHint.text(result.collections(), exchange.caller()));
-            }
             exchange.json(200, json.ascii("}"));
         });
     }

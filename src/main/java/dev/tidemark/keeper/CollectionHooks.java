@@ -24,9 +24,15 @@ public interface CollectionHooks {
 
     /**
      * Completes when the collections have a copy of each of the source's events, or else an event that reports them as
-     * missing. Called while no append is in progress.
+     * missing, and when they report the deletion. Called while no append is in progress.
      */
     Future<Void> beforeDeletion(KeeperStream source);
+
+    /**
+     * Completes when no earlier append of copies of a source can be stored any more. Fails with a retryable problem
+     * after some seconds.
+     */
+    Future<Void> awaitCopiesUnderWay(KeeperStream source);
 
     /** Waits at most {@code waitMs} until a collection has all acknowledged events of its sources. Never fails. */
     Future<Collected> collected(KeeperStream collection, long waitMs);

@@ -257,6 +257,12 @@ public final class StreamDirectory implements Streams {
                 .toList();
     }
 
+    /** See {@link CollectionHooks#awaitCopiesUnderWay}. */
+    public Future<Void> awaitCopiesUnderWay(KeeperStream source) {
+        CollectionHooks collections = collectionHooks;
+        return collections == null ? Future.succeededFuture() : collections.awaitCopiesUnderWay(source);
+    }
+
     /** Records that a collection copies no more events, and stops counting it among the shard's collections. */
     public Future<Void> endCollecting(KeeperStream collection) {
         return nameLocks

@@ -2,7 +2,10 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * The progress of one stream's erasures in this process. The erasures themselves are in the stream's record. Package
@@ -10,6 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class StreamErasures {
     private final AtomicLong count = new AtomicLong();
+    private final AtomicInteger underWay = new AtomicInteger();
     private volatile Position sweepsBelow = Position.ZERO;
 
     /** A number that rises with each erasure; others read it as {@link LiveStream#erasures}. */
@@ -20,6 +24,16 @@ public final class StreamErasures {
     /** Reports a new erasure. Readers that see the count change drop their buffered events, which may be erased now. */
     public void countOne() {
         count.incrementAndGet();
+    }
+
+    /** Runs an erasure, and keeps collections from copying the stream meanwhile. */
+    public <T> Future<T> withoutCopying(Supplier<Future<T>> erasure) {
+        underWay.incrementAndGet();
+        return Future.succeededFuture().compose(held -> erasure.get()).andThen(ended -> underWay.decrementAndGet());
+    }
+
+    public boolean isUnderWay() {
+        return underWay.get() > 0;
     }
 
     /** The position below which entries must leave the live log, because they have erased payloads. */

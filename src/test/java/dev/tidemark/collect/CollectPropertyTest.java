@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.CopyHead;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
@@ -137,9 +138,9 @@ class CollectPropertyTest {
                 expected.put("omitted", true).fieldNames().removeAll(List.of("data", "text", "base64"));
             }
             assertEquals(expected.getMap(), new JsonObject(Buffer.buffer(copy)).getMap());
-            assertEquals(chunk.cursor(0), CopyFormat.cursorOf(copy, 0, copy.length));
+            assertEquals(chunk.cursor(0), CopyHead.cursorOf(copy, 0, copy.length));
             byte[] notice = format.ofDeletion(Position.ZERO, id).payload();
-            assertNull(CopyFormat.cursorOf(notice, 0, notice.length));
+            assertNull(CopyHead.cursorOf(notice, 0, notice.length));
         }
     }
 }

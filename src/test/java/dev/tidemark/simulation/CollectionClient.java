@@ -157,7 +157,10 @@ final class CollectionClient {
                 continue;
             }
             JsonObject gap = event.getJsonObject("gap");
-            if (gap == null) {
+            if (event.containsKey("deleted")) {
+                world.check(stream.isDeletionSent || stream.kind.members() > 1, "%s reports %s", name, event);
+                world.count("deletions in collections");
+            } else if (gap == null) {
                 Position at = generation.idOrNull(event.getString("id"));
                 Position last = lastOfMembers.put(
                         stream.kind.members() > 1 ? EventId.of(at).node() : 0, at);

@@ -60,7 +60,7 @@ class CollectionScriptsTest {
         return content.events.stream()
                 .map(event -> event.containsKey("gap")
                         ? "[" + event.getJsonObject("gap").getString("reason") + "]"
-                        : String.valueOf(event.getValue("data")))
+                        : event.containsKey("deleted") ? "[gone]" : String.valueOf(event.getValue("data")))
                 .toList();
     }
 
@@ -109,7 +109,7 @@ class CollectionScriptsTest {
             s.delete("o/1");
             s.append("o/1", "again");
             s.stopAndStart();
-            assertCopies(s, "old new last again");
+            assertCopies(s, "old new last [gone] again");
             s.delete("all");
             assertFalse(s.has(ALL.checkpoints().value()));
         });
@@ -154,7 +154,7 @@ class CollectionScriptsTest {
             assertTrue(s.figures().collections().warnings().get(0).contains("MiB are free"));
             fillDisk(s, false);
             s.runUntil("the source expires", () -> !s.has("o/expiring"));
-            assertCopies(s, "a b");
+            assertCopies(s, "a [gone] b");
         });
     }
 
@@ -173,7 +173,7 @@ class CollectionScriptsTest {
             s.await(late);
             s.run(1_000);
             assertFalse(s.has("o/1"));
-            assertCopies(s, "a b");
+            assertCopies(s, "a b [gone]");
         });
     }
 
@@ -188,7 +188,7 @@ class CollectionScriptsTest {
             assertFalse(content(s).isComplete);
             s.delete("o/1");
             s.run(2_000);
-            assertCopies(s, "good [deleted]");
+            assertCopies(s, "good [deleted] [gone]");
         });
     }
 
@@ -415,9 +415,9 @@ class CollectionScriptsTest {
             s.create("o/1", Map.of());
             String old = "{\"id\":\"" + EventId.of(new Position(EventId.EPOCH_MS + 1, 0)) + "\",\"data\":\"b\"}";
             s.call(s.appending("o/1", "application/vnd.tidemark.events+ndjson", old, ProducerHeaders.NONE));
-            assertCopies(s, "a b");
+            assertCopies(s, "a [gone] b");
             s.killAndStart();
-            assertCopies(s, "a b");
+            assertCopies(s, "a [gone] b");
         });
     }
 

@@ -226,7 +226,8 @@ class DeletedDuringBackupsTest {
                 s.delete("z");
             })));
             assertNull(backups.restored(Z));
-            assertEquals(2, backups.restored(new StreamName("all")).events().size());
+            // Two copies, and the report of the deletion.
+            assertEquals(3, backups.restored(new StreamName("all")).events().size());
         });
     }
 

@@ -1,15 +1,21 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.simulation.ErasingClient.Habit;
 import dev.tidemark.simulation.Remains.Mark;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** The {@link ErasingClient}s of a run: a busy one, a quiet one, and often one for the collection of either. */
 final class Erasers {
@@ -22,9 +28,13 @@ final class Erasers {
 
     private final Dice dice;
     private final Model model;
+    private final World world;
+    private final Site site;
 
     Erasers(World world, Site site, Model model) {
         this.model = model;
+        this.world = world;
+        this.site = site;
         dice = world.dice("erasers");
         Plan plan = site.plan;
         StreamKind busy = plan.shards() >= 3 && !dice.oneIn(3)
@@ -70,10 +80,45 @@ final class Erasers {
         all.stream().filter(one -> dice.oneIn(2)).forEach(ErasingClient::eraseAny);
     }
 
-    /** Erases once more while nothing fails, and checks the sweeps. */
+    /** The content of each {@code stream.json} of these streams on a single server, by its path in the directory. */
+    private Map<Path, byte[]> records() throws IOException {
+        Map<Path, byte[]> records = new TreeMap<>();
+        Path directory = site.directoryOf(0);
+        for (StreamName name : names()) {
+            for (Path folder : Disk.entries(directory.resolve("archive").resolve(name.diskName()))) {
+                Path file = folder.resolve(StreamRecords.FILE);
+                if (Files.exists(file)) {
+                    records.put(directory.relativize(file), Files.readAllBytes(file));
+                }
+            }
+        }
+        return records;
+    }
+
+    private void putBack(Map<Path, byte[]> older) throws IOException {
+        world.note("older records are put back");
+        site.stop(false);
+        for (var record : older.entrySet()) {
+            Path file = site.owner.machine.remains().resolve(record.getKey());
+            if (Files.exists(file)) {
+                Files.write(file, record.getValue());
+            }
+        }
+        site.start();
+    }
+
+    /**
+     * Erases once more while nothing fails, and checks the sweeps. An operator may put the records from before these
+     * erasures back.
+     */
     void settle() throws IOException {
+        Map<Path, byte[]> older =
+                site.plan.inCluster() || world.dice("older records").oneIn(3) ? Map.of() : records();
         for (ErasingClient one : all) {
             one.eraseLast();
+        }
+        if (!older.isEmpty()) {
+            putBack(older);
         }
         for (ErasingClient one : all) {
             one.checkSettled();

@@ -6,6 +6,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -38,6 +39,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -45,12 +48,14 @@ import java.util.stream.Stream;
 /**
  * A client that appends to a stream of its own, and erases there: single events, and those before an id or a cursor. Readers run beside the
  * erasures. No later read has an erased payload, and no other event changes. The client of a collection erases the copies of another's
- * events instead. {@link ErasedPayloads} checks the sweeps.
+ * events instead, and expects that the other's erasures cover them too. {@link ErasedPayloads} checks the sweeps.
  */
 final class ErasingClient {
     static final String BLANK = "{erased:true}";
     /** Most reads of one reader beside an erasure. */
     private static final int READS_MAX = 12;
+
+    private static final Pattern ORIGINAL = Pattern.compile("generation:(\\w+),id:(\\w+),");
 
     private static final long AGE_MS_MAX = 3_600_000;
 
@@ -99,6 +104,9 @@ final class ErasingClient {
     private Position erasedThrough = Position.ZERO;
     /** {@link Model#losses} when the confirmed erasures were sent. */
     private long losses;
+
+    /** The generation in which the last erasure was confirmed. A loss may have replaced the stream. */
+    private Generation erasedIn;
 
     private boolean exists;
     private int sent;
@@ -326,6 +334,7 @@ final class ErasingClient {
         return site.send(name, "erase " + id, backend -> backend.erasures().event(name, text(id)))
                 .onSuccess(done -> {
                     world.note("erasures");
+                    erasedIn = done.seam().generation();
                     look();
                     if (isUnharmedSince(lossesThen)) {
                         erased.add(id);
@@ -353,6 +362,7 @@ final class ErasingClient {
                         backend -> backend.erasures().before(name, bound))
                 .onSuccess(done -> {
                     world.note(cursor == null ? "erasures before an id" : "erasures before a cursor");
+                    erasedIn = done.seam().generation();
                     look();
                     // A window may still sort later appends before the bound. The erasure doesn't concern those.
                     if (passed != null && isUnharmedSince(lossesThen)) {
@@ -422,7 +432,9 @@ final class ErasingClient {
                             ? mayBeOld || !complete || model.hasLostData()
                             : text.equals(BLANK)
                                     ? mayBeOld || tried.contains(id)
-                                    : text.equals(events.get(id)) && !isErased.test(id),
+                                    : source != null && text.endsWith(",erased:true}")
+                                            ? isBlankOfTriedEvent(id, text)
+                                            : text.equals(events.get(id)) && !isErased.test(id),
                     "%s has %s as %s; complete: %s",
                     name,
                     id,
@@ -434,6 +446,32 @@ final class ErasingClient {
     /** retention.md: a node that has lost its shard can show erased events until it notices that. */
     private Predicate<Position> hiddenNow() {
         return site.hasOustedOwner() ? id -> false : erasedNow();
+    }
+
+    /** True if a copy's blank has kept its head, and somebody has asked to erase the original. */
+    private boolean isBlankOfTriedEvent(Position copy, String blank) {
+        world.count("copies that their source has erased");
+        Position original = originalOf(copy).position();
+        return events.get(copy).startsWith(blank.replace("erased:true}", ""))
+                && (source.tried.contains(original) || !original.isAfter(source.triedThrough));
+    }
+
+    private Cursor originalOf(Position copy) {
+        Matcher head = ORIGINAL.matcher(events.get(copy));
+        world.check(head.find(), "%s has no head", copy);
+        Generation generation = Generation.parseOrNull(head.group(1));
+        return new Cursor(generation, generation.idOrNull(head.group(2)));
+    }
+
+    /** The copies whose originals are erased, as far as that is confirmed now. */
+    private Predicate<Position> erasedInSource() {
+        if (source == null) {
+            return copy -> false;
+        }
+        Predicate<Position> isErased = source.erasedNow();
+        Generation generation = source.erasedIn;
+        return copy -> originalOf(copy).generation().equals(generation)
+                && isErased.test(originalOf(copy).position());
     }
 
     private boolean isUnharmedSince(long lossesThen) {
@@ -454,7 +492,9 @@ final class ErasingClient {
         long lossesThen = forgetAfterLoss();
         Set<Position> singles = Set.copyOf(erased);
         Position horizon = erasedThrough;
+        Predicate<Position> inSource = erasedInSource();
         return id -> erasedForGood.contains(id)
+                || inSource.test(id)
                 || (isUnharmedSince(lossesThen) && (singles.contains(id) || !id.isAfter(horizon)));
     }
 

@@ -462,10 +462,7 @@ class ErasingScriptsTest {
             s.killAndStart();
             s.run(3_000);
             assertEquals(Map.entry(copy, BLANK), s.read("s").byId().lastEntry());
-            assertEquals(
-                    List.of("s"),
-                    s.call(backend -> backend.erasures().event(new StreamName("o/1"), text(secret)))
-                            .collections());
+            s.call(backend -> backend.erasures().event(new StreamName("o/1"), text(secret)));
             s.run(60_000);
             assertEquals(Map.of(), Remains.in(s.world, s.site));
         });

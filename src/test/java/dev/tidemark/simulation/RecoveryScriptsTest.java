@@ -186,13 +186,13 @@ class RecoveryScriptsTest {
             backups.restore(true, "o/1");
             s.start();
             s.append("o/1", "c");
-            assertEquals(List.of("a", "b", "c"), copies(s));
+            assertEquals(List.of("a", "[gone]", "b", "c"), copies(s));
         });
     }
 
     private static List<String> copies(ShardScene s) {
         return s.call(backend -> CollectionClient.Content.read(backend, new StreamName("all"))).events.stream()
-                .map(copy -> String.valueOf(copy.getValue("data")))
+                .map(copy -> copy.containsKey("deleted") ? "[gone]" : String.valueOf(copy.getValue("data")))
                 .toList();
     }
 

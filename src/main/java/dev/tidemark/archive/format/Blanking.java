@@ -5,7 +5,6 @@ import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
 import dev.tidemark.block.BlockWriter;
 import dev.tidemark.event.Erasure;
-import dev.tidemark.event.ReservedType;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -31,8 +30,13 @@ public final class Blanking {
         // anyPart() decompresses a block to look at each of its events.
         return excerpt.hasEvents()
                 && erasure.stampIn(excerpt.before(), excerpt.key()) > 0
-                && excerpt.anyPart(part -> erasure.covers(part.key())
-                        && !ReservedType.isErased(part.event().type()));
+                && excerpt.anyPart(part -> mayCover(erasure, part) && erasure.hides(part.event()));
+    }
+
+    /** False if an event isn't erased. Doesn't decode the event. */
+    private static boolean mayCover(Erasure erasure, Excerpt part) {
+        return erasure.covers(part.key())
+                || !part.key().isAfter(erasure.copies().last());
     }
 
     /**
@@ -99,7 +103,7 @@ public final class Blanking {
     private List<ByteBuffer> parts(Excerpt excerpt, Erasure applied) {
         List<ByteBuffer> parts = new ArrayList<>();
         excerpt.eachPart(part -> {
-            if (part.hasEvents() && applied.covers(part.key())) {
+            if (part.hasEvents() && mayCover(applied, part)) {
                 codec.event(part.stripe(), applied.apply(part.event()));
                 parts.add(ByteBuffer.wrap(Arrays.copyOf(codec.bytes(), codec.length())));
             } else {

@@ -8,7 +8,12 @@ import java.util.regex.Pattern;
 public final class ImportedType {
     private static final String ERASED = ReservedType.shown(ReservedType.ERASED);
     private static final String NOTICE = ReservedType.shown(ReservedType.NOTICE);
-    private static final Pattern BLANK = Pattern.compile("\\{\\s*\"erased\"\\s*:\\s*true\\s*}");
+
+    /** The blank of a collection's copy begins with a {@link dev.tidemark.event.CopyHead}. */
+    private static final String HEAD =
+            "(?:\"stream\":\"(?:[^\"\\\\]|\\\\.){1,512}+\"(?:,\"(?:generation|id|cursor)\":\"[\\w.-]{1,64}\"){3},)?";
+
+    private static final Pattern BLANK = Pattern.compile("\\{" + HEAD + "\\s*\"erased\"\\s*:\\s*true\\s*}");
 
     private ImportedType() {}
 

@@ -2,7 +2,6 @@ package dev.tidemark.livelog.redis;
 
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
-import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.EntryEnd;
 import dev.tidemark.livelog.LiveLogKeys;
@@ -77,9 +76,7 @@ final class EntryBlanking {
                     EntryDecoder decoder = new EntryDecoder();
                     for (Response entry : Objects.requireNonNull(entries)) {
                         List<Event> events = decoder.entry(entry).events();
-                        if (events.stream()
-                                .anyMatch(
-                                        event -> erasure.covers(event.id()) && !ReservedType.isErased(event.type()))) {
+                        if (events.stream().anyMatch(erasure::hides)) {
                             List<Event> blanked =
                                     events.stream().map(erasure::apply).toList();
                             add(stripe, blanked, decoder.end(entry), script);

@@ -129,7 +129,8 @@ public final class StreamVerification implements Verification {
         // one of the two places.
         List<Event> folded = page.events().stream()
                 .filter(event -> !event.id().isAfter(watermark)
-                        && !source.stream().erasure().covers(event.id()))
+                        && !source.stream().erasure().covers(event.id())
+                        && !source.stream().erasure().hides(event))
                 .sorted(Comparator.comparing(Event::id))
                 .toList();
         if (folded.isEmpty()) {

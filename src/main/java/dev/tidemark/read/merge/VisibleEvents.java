@@ -38,7 +38,7 @@ public record VisibleEvents(List<Slice> events, List<Gap> gaps) {
             return new VisibleEvents(erasure.forReader(events), gaps);
         }
         List<Slice> kept = Slice.after(events, erasure.through());
-        List<Slice> shown = erasure.singles().isEmpty() ? kept : erasure.forReader(kept);
+        List<Slice> shown = erasure.singles().isEmpty() && erasure.copies().isEmpty() ? kept : erasure.forReader(kept);
         if (events.get(0).first().isAfter(erasure.through())) {
             return new VisibleEvents(shown, gaps);
         }

@@ -181,7 +181,9 @@ final class ShardErasureTargets implements ErasureTargets {
     private Future<Void> rewriteFiles(StreamId stream, Erasure erasure) {
         FolderSweep sweep = ((StreamArchive) store.folder(stream)).sweep(erasure);
         Promise<Void> done = Promise.promise();
-        runSteps(stream, sweep, FolderSweep.Next.STEP, done);
+        // A fold that began before the erasure may still write payloads.
+        store.betweenFolds(stream, () -> FolderSweep.Next.STEP)
+                .onComplete(first -> runSteps(stream, sweep, first, done), done::fail);
         return done.future()
                 .eventually(() -> onWorker(() -> {
                     sweep.close();
