@@ -62,7 +62,9 @@ final class ShardScene extends ScriptedClient {
 
     /** @param settings such as {@code fold_max_lag=1s tier.max_lag=6s}; of two values the later counts */
     static void play(Plan.Kind kind, String settings, Script script) throws Exception {
-        play(Seeds.newWorld(Seed.value()), kind, settings, script);
+        World world = Seeds.newWorld(Seed.value());
+        world.redis.replicas = settings.contains("redis.replicas") ? 1 : 0;
+        play(world, kind, settings, script);
     }
 
     static void play(World world, Plan.Kind kind, String settings, Script script) throws Exception {
