@@ -27,15 +27,6 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
         return started.future();
     }
 
-    /** Returns a probe that callers on the main instance can use. */
-    public Probe probeForShards() {
-        return url -> {
-            Promise<Boolean> refuses = CallerContext.of(main).promise();
-            loop.post(() -> Future.succeededFuture(url).compose(probe::refuses).onComplete(refuses));
-            return refuses.future();
-        };
-    }
-
     /**
      * Wraps a host so that the heartbeat thread can call it. The work runs on an event loop of the main instance, and
      * the results come back on the heartbeat thread.

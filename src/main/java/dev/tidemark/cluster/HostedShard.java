@@ -41,15 +41,10 @@ public final class HostedShard {
     private volatile @Nullable Shard running;
 
     public HostedShard(Machine machine, ShardOptions options, long epoch) {
-        this(machine, options, epoch, Probe.NONE);
-    }
-
-    /** @param probe tests if the previous owner's process has ended; completes on the caller's context */
-    HostedShard(Machine machine, ShardOptions options, long epoch, Probe probe) {
         this.machine = machine;
         this.options = options;
         steps = new StartSteps(machine.vertx());
-        takeOver = new TakeOver(machine, options, epoch, steps, probe::refuses);
+        takeOver = new TakeOver(machine, options, epoch, steps);
     }
 
     /**

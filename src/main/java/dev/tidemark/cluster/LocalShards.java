@@ -124,8 +124,6 @@ public final class LocalShards implements ShardHost {
      */
     private final Set<Integer> onOutdatedPrimary = ConcurrentHashMap.newKeySet();
 
-    private volatile Probe probe = Probe.NONE;
-
     /** The last stop of each shard's server, which may still be running. */
     private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
 
@@ -175,7 +173,7 @@ public final class LocalShards implements ShardHost {
         Deployed(ShardOptions options, long epoch) {
             this.epoch = epoch;
             data = options.data();
-            server = new HostedShard(machine, options, epoch, probe);
+            server = new HostedShard(machine, options, epoch);
         }
 
         /** Calls the server inside its deployment. The result comes on the caller's context. */
@@ -202,14 +200,6 @@ public final class LocalShards implements ShardHost {
     /** Lets the shards take calls, and call other shards. Call this before any shard starts. */
     public void join(SpreadPorts all, Reads reads) {
         cluster = new Joined(all, reads);
-    }
-
-    /**
-     * Sets the probe by which a start finds out that the last owner's process has ended. Call this before any shard
-     * starts.
-     */
-    public void probeWith(Probe onCallersContext) {
-        probe = onCallersContext;
     }
 
     /** The members of spread streams in a shard; null unless it is served here. Any thread. */

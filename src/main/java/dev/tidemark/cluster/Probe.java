@@ -10,9 +10,6 @@ import java.net.URI;
 /** Tests if a process still listens on an address. */
 @FunctionalInterface
 public interface Probe {
-    /** A probe that never reports a refusal. */
-    Probe NONE = url -> Future.succeededFuture(false);
-
     /** True if the address refuses a connection; false if it accepts one, or doesn't respond. */
     Future<Boolean> refuses(String url);
 

@@ -31,6 +31,12 @@ public interface StripeAppender extends LiveLogReader {
     Future<Void> fence(StripeId stripe, Position fence);
 
     /**
+     * The id of the key's newest entry at its last fence, even if that entry was trimmed or deleted since;
+     * {@link Position#ZERO} if there was none. An entry that was moved to quarantine doesn't count.
+     */
+    Future<Position> newestAtFence(StripeId stripe);
+
+    /**
      * Verifies that the stripe's key is its own live log, by the mark inside the key ({@link LiveLogKeys#mark}). A key of another stripe is renamed, which
      * leaves this stripe without a key. A key without a mark was made by an earlier version or by another program. Such a key gets the mark if it is empty or
      * has the expected entry, and is renamed otherwise. Fails with {@link LiveLogException.Kind#WRONG_KEY} if the key is no stream.

@@ -214,7 +214,6 @@ public final class ClusterNode {
                 heartbeat.loop(),
                 clock);
         format.seenBy(node);
-        shards.probeWith(heartbeat.probeForShards());
         return admission.admit(table, redis).map(node);
     }
 

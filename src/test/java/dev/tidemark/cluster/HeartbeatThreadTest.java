@@ -14,7 +14,7 @@ class HeartbeatThreadTest {
     void theWrapperOfAHostOverridesEachMethod() {
         Vertx vertx = Vertx.vertx();
         try {
-            ShardHost wrapper = new HeartbeatThread(vertx, vertx, null, Probe.NONE).calling(null);
+            ShardHost wrapper = new HeartbeatThread(vertx, vertx, null, null).calling(null);
             assertEquals(
                     List.of(),
                     Stream.of(wrapper.getClass().getMethods())

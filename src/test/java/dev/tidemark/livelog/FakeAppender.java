@@ -83,6 +83,11 @@ final class FakeAppender implements StripeAppender {
     }
 
     @Override
+    public Future<Position> newestAtFence(StripeId stripe) {
+        return connection.send(FakeLiveLog.Command.OTHER, "newestAtFence " + stripe, () -> log.newestAtFence(stripe));
+    }
+
+    @Override
     public Future<Displaced> verifyKey(StripeId stripe, ExpectedEntry witness) {
         return connection.send(FakeLiveLog.Command.PROVE, "prove " + stripe, () -> log.prove(stripe, witness));
     }

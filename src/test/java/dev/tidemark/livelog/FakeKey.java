@@ -23,6 +23,8 @@ final class FakeKey {
     /** As Redis 7 has it: no fence may be below. */
     private Position highestRemoved = Position.ZERO;
 
+    private Position newestAtFence = Position.ZERO;
+
     /** @param mark whose live log it is; null if it doesn't say */
     FakeKey(@Nullable StripeId mark) {
         this.mark = mark;
@@ -34,6 +36,7 @@ final class FakeKey {
         copy.quarantine.addAll(quarantine);
         copy.lastGenerated = lastGenerated;
         copy.highestRemoved = highestRemoved;
+        copy.newestAtFence = newestAtFence;
         return copy;
     }
 
@@ -89,7 +92,16 @@ final class FakeKey {
         return List.copyOf(entries.values());
     }
 
+    Position newestAtFence() {
+        return newestAtFence;
+    }
+
+    private void noteNewest() {
+        newestAtFence = entries.isEmpty() ? Position.ZERO : entries.lastKey();
+    }
+
     void fence(Position fence) {
+        noteNewest();
         if (!entries.isEmpty() && fence.isBefore(entries.lastKey())) {
             throw new LiveLogException(
                     LiveLogException.Kind.ID_TOO_LOW, fence + " is below the top entry " + entries.lastKey());
@@ -132,6 +144,9 @@ final class FakeKey {
             highest = entry.id();
             remove(highest);
             quarantine.add(highest);
+            if (highest.equals(newestAtFence)) {
+                noteNewest();
+            }
         }
         return new StripeAppender.Quarantined(walk.foreign().size(), highest, seen.last(), seen.full());
     }
@@ -146,6 +161,7 @@ final class FakeKey {
             throw new LiveLogException(LiveLogException.Kind.NOT_NOW, "others write to it");
         }
         highestRemoved = Position.ZERO;
+        noteNewest();
         lastGenerated = fence;
     }
 

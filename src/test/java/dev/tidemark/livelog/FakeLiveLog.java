@@ -703,6 +703,11 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         packs.fence(stripe, key(stripe), fence);
     }
 
+    Position newestAtFence(StripeId stripe) {
+        FakeKey key = keys.get(stripe);
+        return key == null ? Position.ZERO : key.newestAtFence();
+    }
+
     private FakeKey key(StripeId stripe) {
         FakeKey key = keys.get(stripe);
         if (key == null) {

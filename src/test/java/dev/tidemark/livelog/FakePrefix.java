@@ -132,6 +132,11 @@ public final class FakePrefix implements LiveLog {
         return ifOurs(() -> claim.beat(shared));
     }
 
+    /** Does what an owner does last, even in a stop that has failed: records in Redis that it has ended. */
+    public static void release(FakeLiveLog redis) {
+        redis.texts.computeIfPresent(CLAIM, (key, claim) -> claim.replaceFirst("/\\d+ ", "/- "));
+    }
+
     /** False if Redis names another owner, whether this one knows that or not. */
     public boolean hasClaim() {
         return redis.texts.getOrDefault(CLAIM, written).startsWith(written) && !isFenced();

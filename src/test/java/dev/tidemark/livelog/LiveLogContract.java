@@ -389,6 +389,22 @@ public abstract class LiveLogContract {
     }
 
     @Test
+    void aFenceKeepsTheIdOfTheNewestEntryUnlessThatIsMovedToQuarantine() {
+        StripeAppender appender = with(1, 2);
+        assertEquals(Position.ZERO, await(onLoop(() -> appender.newestAtFence(stripe))));
+        addForeign(stripe, at(3));
+        await(onLoop(() -> appender.fence(stripe, at(9))));
+        assertEquals(at(3), await(onLoop(() -> appender.newestAtFence(stripe))));
+
+        await(onLoop(() -> appender.quarantine(stripe, Position.ZERO, false, 9)));
+        await(trimmer().trim(stripe, at(9)));
+        assertEquals(at(2), await(onLoop(() -> appender.newestAtFence(stripe))));
+
+        await(onLoop(() -> appender.fence(stripe, at(10))));
+        assertEquals(Position.ZERO, await(onLoop(() -> appender.newestAtFence(stripe))));
+    }
+
+    @Test
     void foreignEntriesAreMovedToQuarantineAndOursStay() {
         StripeAppender appender = with(1, 2);
         addForeign(stripe, at(3));

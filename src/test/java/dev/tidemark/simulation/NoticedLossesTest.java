@@ -12,11 +12,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -194,6 +197,51 @@ class NoticedLossesTest {
             s.world.refusedWrites = "put s/.*seg";
             s.world.time.run(10_000);
             assertNull(tryAppend(s, rightful, "s"));
+        });
+    }
+
+    @Test
+    void redisForgetsATakeOverFromANodeBehindAFirewall() throws Exception {
+        ShardScene.play(
+                CLUSTER,
+                FOLDERS,
+                s -> assertFalse(isSilent(s, "s", LossSteps.sleepThroughATakeOver(s, true, false, true))));
+    }
+
+    // ---- other programs
+
+    @ParameterizedTest
+    @CsvSource({
+        "CLUSTER, reconnect, archive.young_bytes=none",
+        "CLUSTER, start, archive.young_bytes=none",
+        "CLUSTER, reconnect, archive.young_bytes=64KiB",
+        "SERVER, reconnect, archive.young_bytes=none",
+        "SERVER, start, archive.young_bytes=64KiB"
+    })
+    void somebodyDeletesTheNewestEntryAfterAFence(Plan.Kind kind, String fence, String young) throws Exception {
+        ShardScene.play(kind, young + " fold_max_lag=1h", s -> {
+            begin(s);
+            byte[] forced = kind == CLUSTER ? null : Files.readAllBytes(s.site.data.resolve("acknowledged"));
+            Position event = s.append("s", "two");
+            StripeId key = s.kept("s").stripe(0);
+            if (fence.equals("start")) {
+                s.killAndStart();
+                s.read("s");
+            } else {
+                s.world.redis.dropConnections();
+            }
+            s.runUntil("the stream is fenced", () -> s.world.redis.isFenced(key));
+            s.world.redis.removeByOthers(key, event);
+            s.site.kill(kind != CLUSTER);
+            if (kind != CLUSTER) {
+                Files.write(s.directory().resolve("acknowledged"), forced);
+            }
+            recover(s, true);
+            assertFalse(isSilent(s, "s", event));
+
+            List<Gap> gaps = s.read("s").gaps();
+            s.killAndStart();
+            assertEquals(gaps, s.read("s").gaps());
         });
     }
 }

@@ -12,6 +12,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.livelog.FakePrefix;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
@@ -178,9 +179,16 @@ final class ShardScene extends ScriptedClient {
         start();
     }
 
-    /** Kills a cluster's owner, and lets the next one serve while the tier is unreachable. */
-    void killAndStartInterim() throws IOException {
+    /** Ends a cluster's owner like a kill, except that it records its end. So the next one needn't wait for the tier. */
+    void abort() throws IOException {
         kill();
+        world.redis.forgetLate();
+        FakePrefix.release(world.redis);
+    }
+
+    /** {@linkplain #abort Aborts} a cluster's owner, and lets the next one serve while the tier is unreachable. */
+    void killAndStartInterim() throws IOException {
+        abort();
         world.failingRequestsPercent = 100;
         start();
         assertTrue(site.isInterim());

@@ -101,25 +101,25 @@ class TermScriptsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {6_000, 45_000})
-    void aTakeOverFromASilentNodeWaitsForTheTierOrForThatNodesEnd(long waitMs) throws Exception {
+    void aTakeOverFromASilentOrKilledNodeWaitsForTheTier(long waitMs) throws Exception {
         for (boolean isKilled : List.of(true, false)) {
             play(CLUSTER, FOLDERS, s -> {
                 begin(s);
                 loseTier(s);
                 Owner old = pauseOwner(s);
                 Owner next = s.site.add();
+                if (isKilled) {
+                    s.site.kill(old, false);
+                }
                 s.world.time.run(waitMs);
                 assertNull(next.serving(0));
                 assertWaits(s, next, "object storage, which must have the claim of the next owner");
-                if (isKilled) {
-                    s.site.kill(old, false);
-                } else {
-                    s.world.failingRequestsPercent = 0;
-                }
-                awaitOwner(s, next);
-                assertEquals(isKilled, s.site.isInterim());
-                s.append("s", "two");
+
                 s.world.failingRequestsPercent = 0;
+
+                awaitOwner(s, next);
+                assertFalse(s.site.isInterim());
+                s.append("s", "two");
                 s.run(15_000);
                 s.assertWhole("s", "one", "two");
             });

@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.StripeId;
 import dev.tidemark.simulation.machine.DiskImage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -147,41 +146,8 @@ class UnnoticedLossesTest {
         ShardScene.play(
                 CLUSTER,
                 FOLDERS + " cluster.unsafe_takeover=" + run.has("setting"),
-                s -> sleepThroughATakeOver(s, run, false));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "firewall", "no tier", "forgets"})
-    void redisForgetsATakeOverFromANodeBehindAFirewall(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        ShardScene.play(CLUSTER, FOLDERS, s -> sleepThroughATakeOver(s, run, run.has("firewall")));
-    }
-
-    private static void sleepThroughATakeOver(ShardScene s, Without run, boolean isRejected) throws IOException {
-        run.check(s, "s", LossSteps.sleepThroughATakeOver(s, isRejected, !run.has("no tier"), run.has("forgets")));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "deletion", "reconnect", "owner"})
-    void somebodyDeletesTheNewestEntry(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        ShardScene.play(CLUSTER, FOLDERS, s -> {
-            begin(s);
-            Position event = s.append("s", "two");
-            StripeId key = s.kept("s").stripe(0);
-            if (run.has("reconnect")) {
-                s.world.redis.dropConnections();
-                s.runUntil("the stream is fenced", () -> s.world.redis.isFenced(key));
-            }
-            if (run.has("deletion")) {
-                s.world.redis.removeByOthers(key, event);
-            }
-            if (run.has("owner")) {
-                s.kill();
-            }
-            recover(s, run.has("owner"));
-            run.check(s, "s", event);
-        });
+                s -> run.check(
+                        s, "s", LossSteps.sleepThroughATakeOver(s, false, !run.has("no tier"), run.has("forgets"))));
     }
 
     // ---- archived events

@@ -84,7 +84,10 @@ final class LossRules {
          * {@link #lostAtEnd} ignores it. An id above both the newest entry and the watermark belongs to an entry that
          * is gone, and that no trim can have removed.
          */
-        ENTRY_IS_GONE(e -> when(!endsWithFence(e), e.key().state().lastGenerated()));
+        ENTRY_IS_GONE(e -> when(!endsWithFence(e), e.key().state().lastGenerated())),
+        /** The same for an entry whose id a fence has overwritten. The key's mark has kept that id. */
+        FENCED_ENTRY_IS_GONE(
+                e -> when(!Mint.isFence(e.key().newestAtFence()), e.key().newestAtFence()));
 
         final Function<StripeEvidence, Position> through;
 
@@ -152,6 +155,17 @@ final class LossRules {
                 && key.last().equals(Position.ZERO)
                 && Mint.isFence(key.lastGenerated())
                 && key.lastGenerated().isAfter(e.archived().watermark());
+    }
+
+    /**
+     * True if the opening must fetch the id for {@link EndRule#FENCED_ENTRY_IS_GONE}: the key ends with a fence, and
+     * neither an exact acknowledgement nor a clean stop shows where the stripe ends.
+     */
+    static boolean needsNewestAtFence(StripeEvidence e) {
+        return !e.acknowledged().isExact()
+                && !e.start().isAllFolded()
+                && endsWithFence(e)
+                && e.key().state().lastGenerated().isAfter(e.newest());
     }
 
     /** True if a rule will compare the ordinal of the key's newest entry, which costs the opening a read. */

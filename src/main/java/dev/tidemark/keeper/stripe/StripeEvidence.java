@@ -55,8 +55,9 @@ record StripeEvidence(
      * @param newestOrdinal the ordinal of the key's newest entry; 0 if there is none, if that entry is foreign, or if
      *     no rule needs the ordinal
      * @param copiedWatermark the watermark that a fold has written to Redis; {@link Position#ZERO} if no rule needs it
+     * @param newestAtFence the key's newest entry when it was last fenced; {@link Position#ZERO} if no rule needs it
      */
-    record Key(LiveLogState state, long newestOrdinal, Position copiedWatermark) {}
+    record Key(LiveLogState state, long newestOrdinal, Position copiedWatermark, Position newestAtFence) {}
 
     /**
      * The facts that are known only after the fence, when the opening has loaded the key's newest entries.

@@ -349,17 +349,21 @@ public final class StripeOpening {
     // ---- evidence ----
 
     /**
-     * Builds the evidence from the key's state. Two further facts cost a request each: Redis's copy of the watermark,
-     * and the ordinal of the key's newest entry. They are fetched only if a rule needs them.
+     * Builds the evidence from the key's state. Three further facts cost a request each: Redis's copy of the watermark,
+     * the ordinal of the key's newest entry, and the newest entry at the last fence. They are fetched only if a rule
+     * needs them.
      */
     private Future<StripeEvidence> gather(LiveLogState there) {
-        StripeEvidence first = evidence(new StripeEvidence.Key(there, 0, Position.ZERO));
+        StripeEvidence first = evidence(new StripeEvidence.Key(there, 0, Position.ZERO, Position.ZERO));
         Future<Position> watermark = LossRules.needsCopiedWatermark(first)
                 ? context.loop.archive.watermarkInRedis(context.stream)
                 : Future.succeededFuture(Position.ZERO);
-        return watermark.compose(
-                copied -> (LossRules.needsNewestOrdinal(first) ? newestOrdinal() : Future.succeededFuture(0L))
-                        .map(ordinal -> evidence(new StripeEvidence.Key(there, ordinal, copied))));
+        Future<Position> atFence = LossRules.needsNewestAtFence(first)
+                ? appender.newestAtFence(context.stripe)
+                : Future.succeededFuture(Position.ZERO);
+        return watermark.compose(copied -> atFence.compose(
+                fenced -> (LossRules.needsNewestOrdinal(first) ? newestOrdinal() : Future.succeededFuture(0L))
+                        .map(ordinal -> evidence(new StripeEvidence.Key(there, ordinal, copied, fenced)))));
     }
 
     /** If the key ends with returned entries, moves them to quarantine, and gathers the evidence again. */

@@ -28,6 +28,7 @@ final class DefaultUser {
             "xadd @write @stream @fast",
             "xdel @write @stream @fast",
             "xgroup xgroup|create @write @stream @slow",
+            "xgroup xgroup|setid @write @stream @slow",
             "xsetid @write @stream @fast",
             "xtrim @write @stream @slow");
 
@@ -97,6 +98,7 @@ final class DefaultUser {
                 .filter(write -> user.stream()
                         .noneMatch(rules -> rules.allow(write) && (write.equals(SELECT) || rules.cover(prefix + ":"))))
                 .map(write -> write.substring(0, write.indexOf(' ')).toUpperCase(Locale.ROOT))
+                .distinct()
                 .toList();
     }
 

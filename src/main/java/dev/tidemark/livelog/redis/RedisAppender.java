@@ -23,6 +23,7 @@ import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -140,9 +141,18 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
 
     @Override
     public Future<Void> fence(StripeId stripe, Position fence) {
-        Request request = Scripts.eval(Scripts.FENCE, names.live(stripe)).arg(Digits.ofEntryId(fence));
+        Request request = Scripts.eval(Scripts.FENCE, names.live(stripe))
+                .arg(Digits.ofEntryId(fence))
+                .arg(LiveLogKeys.mark(stripe));
         // Entries that are found below the fence count as acknowledged, so the replicas must have them too.
         return link.write(request, ID_BYTES).mapEmpty();
+    }
+
+    @Override
+    public Future<Position> newestAtFence(StripeId stripe) {
+        Request request =
+                Scripts.eval(Scripts.NEWEST_AT_FENCE, names.live(stripe)).arg(LiveLogKeys.mark(stripe));
+        return link.send(request).map(id -> position(Objects.requireNonNull(id).toBuffer()));
     }
 
     @Override
@@ -196,7 +206,8 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
                     page.foreign().stream().map(PageCollector.Entry::id).reduce(Position.ZERO, Position::max);
             Request move = Scripts.eval(Scripts.QUARANTINE, names.live(stripe), names.quarantine(stripe))
                     .arg(KEPT_MAX)
-                    .arg(KEPT_BYTES);
+                    .arg(KEPT_BYTES)
+                    .arg(LiveLogKeys.mark(stripe));
             ids.forEach(move::arg);
             Future<@Nullable Response> moved = ids.isEmpty()
                     ? VertxContexts.succeeded(link.context())

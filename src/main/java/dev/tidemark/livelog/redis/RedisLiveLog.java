@@ -335,8 +335,10 @@ public final class RedisLiveLog implements LiveLog {
     public Future<Void> createAt(StreamId stream, int stripes, String description, Position watermark) {
         List<Request> positions = new ArrayList<>();
         for (int i = 0; i < stripes && watermark.isAfter(Position.ZERO); i++) {
-            positions.add(Scripts.eval(Scripts.FENCE, keys.live(new StripeId(stream, i)))
-                    .arg(watermark.entryId()));
+            StripeId stripe = new StripeId(stream, i);
+            positions.add(Scripts.eval(Scripts.FENCE, keys.live(stripe))
+                    .arg(watermark.entryId())
+                    .arg(LiveLogKeys.mark(stripe)));
         }
         return create(stream, stripes, description).compose(created -> sendAll(positions));
     }

@@ -66,12 +66,40 @@ public final class Scripts {
             return 1
             """;
 
+    /** Function {@code noteNewest(mark)}: stores the id of the newest entry as the position of that consumer group. */
+    private static final String NOTE_NEWEST = """
+            local function noteNewest(mark)
+              local newest = redis.pcall('XREVRANGE', KEYS[1], '+', '-', 'COUNT', 1)[1]
+              redis.pcall('XGROUP', 'SETID', KEYS[1], mark, newest and newest[1] or '0-0')
+            end
+            """;
+
+    /** Function {@code noted(mark)}: the id that {@link #NOTE_NEWEST} has stored. */
+    private static final String NOTED = """
+            local function noted(mark)
+              for _, group in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
+                local fields = {}
+                for f = 1, #group, 2 do fields[group[f]] = group[f + 1] end
+                if fields.name == mark then return fields['last-delivered-id'] end
+              end
+              return '0-0'
+            end
+            """;
+
+    /** Returns the id of the newest entry at the last {@link #FENCE} with the mark ARGV[1]. */
+    static final String NEWEST_AT_FENCE = NOTED + """
+            return redis.call('EXISTS', KEYS[1]) == 1 and noted(ARGV[1]) or '0-0'
+            """;
+
     /**
      * Makes a stream refuse entries at or below an id. Redis refuses {@code XSETID} alone while its memory limit is exceeded, and then
      * nothing could be fenced, folded and trimmed. So a write comes first that Redis does allow: a trim that removes nothing.
+     *
+     * <p>The fence overwrites the last id, which would show a deleted newest entry. So the mark ARGV[2] gets that entry's id.
      */
-    static final String FENCE = """
+    static final String FENCE = NOTE_NEWEST + """
             redis.pcall('XTRIM', KEYS[1], 'MINID', '=', '0-0')
+            noteNewest(ARGV[2])
             return redis.pcall('XSETID', KEYS[1], ARGV[1])
             """;
 
@@ -192,11 +220,11 @@ public final class Scripts {
 
     /**
      * Moves entries of a stream to its quarantine: copies them with their id, and with their fields as far as ARGV[2] bytes reach, then removes them. The
-     * quarantine keeps the newest ARGV[1]. Returns the number of moved entries.
+     * quarantine keeps the newest ARGV[1]. Returns the number of moved entries. The mark ARGV[3] forgets a moved entry, which is no loss.
      */
-    static final String QUARANTINE = """
+    static final String QUARANTINE = NOTE_NEWEST + NOTED + """
             local moved = 0
-            for i = 3, #ARGV do
+            for i = 4, #ARGV do
               local found = redis.call('XRANGE', KEYS[1], ARGV[i], ARGV[i])[1]
               if found then
                 local call = {'XADD', KEYS[2], 'MAXLEN', ARGV[1], '*', 'entry', ARGV[i]}
@@ -214,6 +242,7 @@ public final class Scripts {
                 end
                 redis.call(unpack(call))
                 redis.call('XDEL', KEYS[1], ARGV[i])
+                if noted(ARGV[3]) == ARGV[i] then noteNewest(ARGV[3]) end
                 moved = moved + 1
               end
             end

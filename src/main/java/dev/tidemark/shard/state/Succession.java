@@ -58,7 +58,7 @@ public final class Succession {
         Future<Long> tierClaim();
 
         /**
-         * Succeeds if the last owner that was permitted to serve has ended. This owner then continues that owner's
+         * Succeeds if the last owner that was permitted to serve has recorded its stop. This owner then continues that owner's
          * term, and needn't wait for its own claim in the tier. Call {@link #readRedis} first.
          */
         Future<?> continueTerm();

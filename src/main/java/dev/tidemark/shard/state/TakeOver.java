@@ -78,7 +78,7 @@ import org.slf4j.LoggerFactory;
  * <p>Two shortcuts spare clients the wait for the tier. Both need the previous owner's voucher.
  *
  * <ul>
- *   <li>If the previous owner has stopped or died, this one needn't wait for its own claim in the tier. It <i>continues
+ *   <li>If the previous owner has recorded its stop in Redis, this one needn't wait for its own claim in the tier. It <i>continues
  *       the term</i>, which means that it serves under the previous owner's claim ({@link TermNote}).
  *   <li>If a restore would take long, this owner restores nothing, and becomes an interim owner. It serves from the
  *       <i>ends</i>, the summaries of the streams' archives that each owner keeps in Redis.
@@ -117,7 +117,6 @@ public final class TakeOver {
     private final StartSteps steps;
     private final Machine machine;
     private final LiveLogParts.OwnershipSettings ownership;
-    private final Function<String, Future<Boolean>> refuses;
     private final ClaimWait wait;
     private final Workers claimRequests;
 
@@ -150,22 +149,13 @@ public final class TakeOver {
     /** True if the previous owner is an interim one. */
     private volatile boolean followsInterim;
 
-    /**
-     * @param epoch number of this owner
-     * @param refuses true if the {@code cluster.url} of a node refuses connections; completes on the caller's context
-     */
-    public TakeOver(
-            Machine machine,
-            ShardOptions options,
-            long epoch,
-            StartSteps steps,
-            Function<String, Future<Boolean>> refuses) {
+    /** @param epoch number of this owner */
+    public TakeOver(Machine machine, ShardOptions options, long epoch, StartSteps steps) {
         vertx = machine.vertx();
         this.options = options;
         this.epoch = epoch;
         this.steps = steps;
         this.machine = machine;
-        this.refuses = refuses;
         ownership = options.redis().ownership();
         wait = new ClaimWait(vertx, machine.clock(), url());
         claimRequests = SuccessorCheck.workers(
@@ -570,15 +560,14 @@ public final class TakeOver {
             if (note == null) {
                 return Future.failedFuture("Redis names no term");
             }
-            // The last owner has ended if it said so in Redis, or if its port refuses connections.
-            Future<Boolean> hasEnded =
-                    liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(note.url());
-            return hasEnded.compose(ended -> {
-                if (ended && term == null) {
-                    term = note.term().continuedBy(epoch, data.id());
-                }
-                return ended ? Future.succeededFuture() : Future.failedFuture("the last owner may only be paused");
-            });
+            // A port that refuses connections is no proof, because a firewall does that for a paused node too.
+            if (!liveLog.predecessor().hasStopped()) {
+                return Future.failedFuture("the last owner may only be paused");
+            }
+            if (term == null) {
+                term = note.term().continuedBy(epoch, data.id());
+            }
+            return Future.succeededFuture();
         }
 
         @Override

@@ -182,7 +182,7 @@ class ClusterStatusIT {
 
     @Test
     @Order(6)
-    void withoutTheTierNoNodeMayStopAndAKilledOneLeavesInterimOwners() throws Exception {
+    void withoutTheTierNoNodeMayStopAndAKilledOnesShardsWait() throws Exception {
         var settled = awaitStatus("\"problems\":[]");
         assertTrue(settled.getBoolean("settled"));
         cluster.takeTier();
@@ -190,20 +190,9 @@ class ClusterStatusIT {
         assertRefused(409, "object storage is unreachable", drain("PUT", "node-1"));
 
         cluster.nodes().get(2).process().kill();
-        JsonObject interim = awaitStatus("have interim owners");
-        assertFalse(interim.getBoolean("settled") || interim.getBoolean("complete"));
-        assertShows("problem: node-2: its process has ended", "node-2 +dead", "node-\\d \\(interim\\)");
-        List<Api> living = List.of(asked, cluster.nodes().get(1).api());
-        // The two shards are taken over one by one.
-        Waiting.await().untilAsserted(() -> {
-            assertEquals(
-                    2,
-                    living.stream()
-                            .mapToDouble(
-                                    node -> Api.figure(node.get("/metrics").text(), "tidemark_cluster_shards_interim"))
-                            .sum());
-            living.forEach(node -> assertEquals(200, node.get("/health/settled").status()));
-        });
+        JsonObject waiting = awaitStatus("which must have the claim of the next owner");
+        assertFalse(waiting.getBoolean("settled") || waiting.getBoolean("complete"));
+        assertShows("problem: node-2: its process has ended", "node-2 +dead");
 
         cluster.returnTier();
         assertEquals(0, run("wait", "--nodes", "2").exit());

@@ -338,9 +338,8 @@ class TermsIT {
 
     // ---- take-overs while the tier is unreachable
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aSilentNodesShardWaitsForTheTierOrForThatNodesEnd(boolean isKilled) throws Exception {
+    @Test
+    void aSilentNodesShardWaitsForTheTier() throws Exception {
         ServerProcess first = startOwner();
         ServerProcess second = cluster.node("second");
         cluster.takeTier();
@@ -349,17 +348,10 @@ class TermsIT {
                 "the second node starts the shard",
                 () -> second.api().get("/health/ready").text().contains(WAITS));
         awaitWaiting(second);
-        if (isKilled) {
-            paused.remove(first.pid());
-            first.kill();
-            append(second, 3);
-        }
         cluster.returnTier();
         assertNoGap(second);
-        if (!isKilled) {
-            wake(first.pid());
-            assertNoGap(first);
-        }
+        wake(first.pid());
+        assertNoGap(first);
     }
 
     @Test
@@ -380,13 +372,15 @@ class TermsIT {
     }
 
     @Test
-    void aKilledNodesShardMovesWithoutTheTier() throws Exception {
+    void aKilledNodesShardWaitsForTheTier() throws Exception {
         ServerProcess first = startOwner();
         ServerProcess second = cluster.node("second");
         cluster.takeTier();
         first.kill();
-        append(second, 3);
-        assertTrue(second.log().stream().noneMatch(line -> line.contains("waits for its claim")));
+        await(
+                "the second node starts the shard",
+                () -> second.api().get("/health/ready").text().contains(WAITS));
+        awaitWaiting(second);
         cluster.returnTier();
         assertNoGap(second);
     }

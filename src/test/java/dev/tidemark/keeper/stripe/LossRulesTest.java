@@ -62,6 +62,7 @@ class LossRulesTest {
         boolean hasKey = true;
         Position lastGenerated = at(30);
         Position copiedWatermark = ZERO;
+        Position newestAtFence = ZERO;
         List<Event> events = List.of(event(3, 30));
         boolean isWindowed;
         boolean isFinished;
@@ -86,7 +87,8 @@ class LossRulesTest {
                     new StripeEvidence.Key(
                             new LiveLogState(hasKey, events.size(), ZERO, last, lastGenerated, 0),
                             last() == null ? 0 : last().ordinal(),
-                            copiedWatermark));
+                            copiedWatermark,
+                            newestAtFence));
         }
 
         private Position after() {
@@ -155,6 +157,11 @@ class LossRulesTest {
             case RECORDED_IS_LAST ->
                 new EndRow(at(70), false, f -> f.recorded = new StoredLoss(0, at(30), at(70), 4, true));
             case ENTRY_IS_GONE -> new EndRow(at(40), false, f -> f.lastGenerated = at(40));
+            case FENCED_ENTRY_IS_GONE ->
+                new EndRow(at(40), false, f -> {
+                    f.lastGenerated = fence(50);
+                    f.newestAtFence = at(40);
+                });
         };
     }
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Take-overs from Redis alone, and a node that stands still. Two nodes share one shard, so the second one gets all streams when the first one is killed. */
+/** Take-overs from Redis alone, and a node that stands still. Two nodes share one shard, so the second one gets all streams when the first one ends. */
 @Nightly
 class InterimIT {
 
@@ -170,7 +170,7 @@ class InterimIT {
         takeTierAway();
         append(api, "folder", "201");
         append(api, "only-in-redis", "1");
-        first.kill();
+        first.terminate();
 
         Api next = second.api();
         await(() -> isInterim(next));

@@ -20,7 +20,6 @@ class ClusterStateIT extends ShardStateContract {
     Future<ShardState> open(ShardOptions options, long owner, DataDirectory data, StartSteps steps) {
         FormatGate ofOneShard = new FormatMarks(
                 vertx, format -> FormatMark.write(options.tier().url().open(), format, work.resolve("scratch")));
-        return new TakeOver(machine, options, owner, steps, url -> Future.succeededFuture(false))
-                .open(data, false, ofOneShard);
+        return new TakeOver(machine, options, owner, steps).open(data, false, ofOneShard);
     }
 }

@@ -1,7 +1,8 @@
 /*
  * The owners of one shard with one stream, for spin. `.ci/model` checks that a complete read has each acknowledged event, or reports its gap.
  *
- * Any step may wait for ever: that is a pause, or an unreachable tier. An owner may end at any moment, and Redis may come back empty or as
+ * Any step may wait for ever: that is a pause, or an unreachable tier. An owner may end at any moment, and may have recorded that in
+ * Redis, which alone shows its end to the next one. Redis may come back empty or as
  * an older copy. A term begins with an owner, unless that one serves without a claim and so continues the last term. A copy from within a
  * term hides the term's later events, so these are excused.
  *

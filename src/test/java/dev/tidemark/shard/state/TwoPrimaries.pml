@@ -11,7 +11,8 @@
  * to the tier may arrive after its owner's end. The new primary
  * has replicas of its own, so its owners never look at the tier while they serve.
  *
- * Left out: clocks, ordinals, uploads, stop marks, mixed releases, spares, cluster.unsafe_takeover, and progress. The comparison of epochs only
+ * Left out: clocks, ordinals, uploads, stop marks, mixed releases, spares, replicas that join or leave for good, a restart of the old
+ * primary, cluster.unsafe_takeover, and progress. The comparison of epochs only
  * adds gaps, and is left out too. An owner's repair of Redis is one step with its next write.
  *
  * A define undoes a rule: NO_COPY (ids beyond the copy while the replica lacks them), NO_RECORD (no copy before the first event that it
