@@ -1,5 +1,22 @@
 package dev.tidemark.simulation;
 
+import java.util.TreeMap;
+import dev.tidemark.read.ReadRequest;
+import java.util.Map;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.Groups;
+import io.vertx.core.Future;
+import dev.tidemark.backend.Backend;
+import dev.tidemark.event.StoredFormat;
+import java.util.function.Function;
+import dev.tidemark.group.Take;
+import dev.tidemark.read.View;
+import static dev.tidemark.simulation.ShardScene.YOUNG;
+import dev.tidemark.group.Start;
+import dev.tidemark.simulation.ManyFollowsTest.Client;
+import dev.tidemark.simulation.ManyFollowsTest.Messages;
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.play;
@@ -89,6 +106,74 @@ class LeaseScriptsTest {
             assertEquals(Problem.Kind.UNAVAILABLE, refusal.kind(), refusal::detail);
             assertEquals(stored, refusal.fields().get("stored"), refusal::detail);
             s.world.redis.arrive();
+        });
+    }
+
+
+    /** Another owner may have erased any event meanwhile. */
+    @ParameterizedTest
+    @CsvSource({FOLDERS + ",1", FOLDERS + ",3", YOUNG + ",1"})
+    void anOwnerWithoutALeaseServesNoPayload(String settings, int stripes) throws Exception {
+        play(CLUSTER, settings, s -> {
+            StreamName name = new StreamName("s");
+            GroupId group = new GroupId(name, "g");
+            s.create("s", Map.of("stripes", stripes));
+            String id = EventId.of(s.append("s", "one")).toString();
+            s.run(2_000);
+            s.fold("s");
+            s.call(backend -> backend.groups().put(group, Start.EARLIEST, Map.of("ack_wait", "1s"), Groups.Existing.KEEP));
+            Function<Backend, Future<?>> take = backend -> backend.groups()
+                    .take(group, new Take("w", 1, 1 << 20, 0, List.of(), Take.Mode.PLAIN, s.world.random.nextLong() | 1))
+                    .map(taken -> taken.events().get(0));
+            Map<String, Function<Backend, Future<?>>> reads = new TreeMap<>(Map.of(
+                    "tail", backend -> backend.reads().tail(name, 1, View.LIVE, 1 << 20),
+                    "peek", backend -> backend.reads().peek(name, 1, View.LIVE, 1 << 20),
+                    "event", backend -> backend.reads().event(name, id),
+                    "copy", backend -> backend.reads().copy(name, Position.ZERO).compose(copy -> copy.inFormat(StoredFormat.HEADERS).next()),
+                    "rising", backend -> backend.reads().scan(name, ReadRequest.oldest(1, View.LIVE)).compose(scan -> scan.next(1, 1 << 20)),
+                    "falling", backend -> backend.reads().scan(name, ReadRequest.newest(1, View.LIVE)).compose(scan -> scan.next(1, 1 << 20)),
+                    "take", take));
+            reads.values().forEach(read -> s.call(read::apply));
+            s.run(5_000);
+            LiveStream stream = s.kept("s");
+
+            s.world.redis.holdBytes(FakeLiveLog.Command.OTHER);
+            s.runUntil("the lease ends", s.figures().live().liveLog()::isTaken);
+
+            reads.forEach((what, read) -> {
+                Problem refusal = assertThrows(Problem.class, () -> s.call(read::apply), what);
+                assertEquals(Problem.Kind.UNAVAILABLE, refusal.kind(), what);
+            });
+            s.world.redis.arrive();
+            s.runUntil("the lease holds again", stream::isOurs);
+            s.assertWhole("s", "one");
+        });
+    }
+
+    /** The relay of the first follower still has the event in its ring. */
+    @Test
+    void aNewSubscriberGetsNoPayloadFromAnOwnerWithoutALease() throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
+            Client client = new Client(s, s.site.owner);
+            String first = EventId.of(s.append("s", "one")).toString();
+            Messages present = client.follow("s", "latest");
+            s.run(1_000);
+            s.append("s", "two");
+            s.run(1_000);
+            s.world.redis.holdBytes(FakeLiveLog.Command.OTHER);
+            s.runUntil("the lease ends", () -> !s.kept("s").isOurs());
+
+            Messages fromCursor = client.follow("s", first);
+            Messages fromEarliest = client.follow("s", "earliest");
+            s.world.time.run(1_000);
+            fromCursor.are("UNAVAILABLE");
+            fromEarliest.are("UNAVAILABLE");
+
+            s.world.redis.arrive();
+            s.runUntil("the lease holds again", s.kept("s")::isOurs);
+            s.append("s", "three");
+            s.run(2_000);
+            present.are("hello caught_up two three");
         });
     }
 }

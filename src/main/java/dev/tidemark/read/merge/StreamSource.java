@@ -347,6 +347,19 @@ public final class StreamSource {
                         + "' can't be reached; what is in memory and archive can still be read");
     }
 
+    /**
+     * Refuses to pass payloads on while the shard may have another owner, because that owner may have erased them.
+     *
+     * @throws Problem unavailable
+     */
+    public void requireLease() {
+        if (!stream.isOurs()) {
+            throw new Problem(
+                    Problem.Kind.UNAVAILABLE,
+                    "this server can't confirm with Redis that it still owns stream '" + stream.name() + "'; try again");
+        }
+    }
+
     /** The event up to which all history is erased; {@link Position#ZERO} if there is none. */
     public Position horizon() {
         return stream.erasure().through();

@@ -234,7 +234,10 @@ public final class TailRead {
 
     /** Builds the result: applies erasures, and drops the oldest events if they exceed {@code bytesMax}. */
     static TailAnswer toAnswer(StreamSource source, List<Slice> found, boolean complete, Cursor cursor, long bytesMax) {
-        // A tail begins after the events that have expired, and so needs no gap for them.
+        if (!found.isEmpty()) {
+source.requireLease();
+}
+// A tail begins after the events that have expired, and so needs no gap for them.
         List<Slice> events = VisibleEvents.of(source, found, List.of(), false).events();
         List<Slice> fitting = fitting(events, bytesMax);
         if (spannedBytes(fitting) > TailAnswer.SMALL_BYTES_MAX) {
