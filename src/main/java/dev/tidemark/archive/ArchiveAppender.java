@@ -227,4 +227,9 @@ public interface ArchiveAppender extends ArchiveReader {
 
     /** Closes files; the next call opens them again. */
     void close();
+
+    /** True if the index of the newest file is half full. No I/O. */
+    default boolean isFillingUp() {
+        return false;
+    }
 }

@@ -60,6 +60,10 @@ public final class ArchiveFaults {
         }
     }
 
+    public boolean isFillingUp(StreamId stream) {
+        return filling.containsKey(stream);
+    }
+
     /** Records that a stream begins a new file. */
     public void rolled(StreamId stream) {
         filling.remove(stream);

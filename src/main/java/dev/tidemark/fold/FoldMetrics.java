@@ -18,6 +18,8 @@ public final class FoldMetrics {
     /** Streams whose last cycle failed. */
     final Set<LiveStream> failing = ConcurrentHashMap.newKeySet();
 
+    final FoldFailureLog failureLog = new FoldFailureLog();
+
     /** Number of events that were archived. */
     public final LongAdder folded = new LongAdder();
     /** Number of events that were trimmed from Redis. */

@@ -10,7 +10,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.ArchivedState.Archived;
-import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.FoldStatus;
@@ -63,6 +62,9 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
 
     private static final long BACKOFF_NS_MAX = 5_000_000_000L;
     private static final long TRIM_RETRY_NS = 1_000_000_000L;
+
+    /** Allows a stream 17 million folds a day, which is an eighth of the entries that a file has left when it fills up. */
+    private static final long FILLING_PAUSE_MS = 5;
 
     /** Number of cycles that fold at a time. With more, they would interleave while they wait for Redis. */
     private static final int CYCLES_MAX = 1;
@@ -404,8 +406,8 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         } else if (fold.stream.isDeleted()) {
             run = Future.failedFuture(Problem.noStream(fold.stream.name()));
         } else {
-            run = fold.stream
-                    .open()
+            run = paced(fold)
+                    .compose(paused -> fold.stream.open())
                     .andThen(ended -> fold.opened())
                     .compose(opened -> fold.stream.isDeleted()
                             ? Future.failedFuture(Problem.noStream(fold.stream.name()))
@@ -419,6 +421,11 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
             metrics.trimmed.add(fold.trimmedEvents() - trimmed);
             ended(fold, ended);
         });
+    }
+
+    /** Waits before a fold into a file that fills up. Each fold takes entries of the file's index, however few events it has. */
+    private Future<?> paced(StreamFold fold) {
+        return fold.archive.isFillingUp() ? vertx.timer(FILLING_PAUSE_MS) : Future.succeededFuture();
     }
 
     /** Lets another stream have its turn while this one's trim runs in Redis, unless too many trims run already. */
@@ -491,15 +498,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         long backoffNs = Math.min(BACKOFF_NS_MAX, BACKOFF_NS_MIN << Math.min(10, failures));
         String reason = String.valueOf(cause.getMessage());
         fold.failed(clock.wallMs(), reason, clock.monotonicNs() + backoffNs, cycle.overRetained(fold));
-        boolean isRedisUnreachable =
-                cause instanceof LiveLogException known && known.kind().retryable();
-        if (failures == 1 && !isRedisUnreachable) {
-            LOG.error("stream {} can't be folded; nothing is trimmed: {}", fold.stream.id(), cause.getMessage(), cause);
-        } else if (failures == 1) {
-            LOG.warn("stream {} can't be folded; nothing is trimmed: {}", fold.stream.id(), cause.getMessage());
-        } else {
-            LOG.warn("stream {} still can't be folded: {}", fold.stream.id(), cause.getMessage());
-        }
+        metrics.failureLog.failed(fold.stream.id(), cause, clock.monotonicNs());
     }
 
     private static Problem asProblem(StreamFold fold, Throwable cause) {

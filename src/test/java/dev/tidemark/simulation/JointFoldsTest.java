@@ -14,6 +14,7 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.simulation.machine.Holds;
 import dev.tidemark.simulation.machine.JobKind;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.support.LogLines;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
@@ -172,6 +173,31 @@ class JointFoldsTest {
             s.loseRedisWithTheOwner();
             ROOMS.forEach(
                     room -> assertEquals(List.of("0", "1", "2"), s.read(room).events()));
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Fault.class)
+    void aFaultOfAllStreamsIsLoggedAsOneError(Fault fault) throws Exception {
+        play(SERVER, SLOW, s -> {
+            fill(s, Map.of());
+            s.site.trouble(60_000);
+            appendToAll(s, "1");
+            try (LogLines log = new LogLines()) {
+                s.world.failingForcesPercent = fault == Fault.FAILING_FORCE ? 100 : 0;
+                s.world.freeBytes = fault == Fault.FULL_DISK ? 1 << 20 : World.ROOMY_BYTES;
+                s.run(LAG_MS + 25_000);
+
+                assertEquals(
+                        1,
+                        log.with("can't be folded").size(),
+                        () -> log.with("fold").toString());
+                log.assertHas("further folds have failed");
+                assertTrue(log.with("further folds have failed").size() <= (LAG_MS + 25_000) / 10_000);
+            }
+            s.world.failingForcesPercent = 0;
+            s.world.freeBytes = World.ROOMY_BYTES;
+            awaitFolds(s);
         });
     }
 

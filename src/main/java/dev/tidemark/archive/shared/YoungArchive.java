@@ -203,6 +203,11 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return found == null ? without : folder.apply(found);
     }
 
+    @Override
+    public boolean isFillingUp() {
+        return ofFolder(ArchiveAppender::isFillingUp, false);
+    }
+
     private RollRule rule(Row row) {
         RollRule known = rule;
         if (known == null) {

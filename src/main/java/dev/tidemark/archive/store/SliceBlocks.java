@@ -60,8 +60,10 @@ final class SliceBlocks {
     private final Deque<Slice> rest;
 
     private final int blockBytes;
+    private final boolean reusesBlocks;
 
-    private SliceBlocks(List<Slice> slices, BlockWriter writer, int blockBytes) {
+    private SliceBlocks(List<Slice> slices, BlockWriter writer, int blockBytes, boolean reusesBlocks) {
+        this.reusesBlocks = reusesBlocks;
         this.blockBytes = blockBytes;
         rest = new ArrayDeque<>(slices);
         this.writer = writer;
@@ -69,21 +71,26 @@ final class SliceBlocks {
 
     /** The pieces of slices whose ids rise. */
     static List<Piece> of(List<Slice> slices) {
-        return of(slices, BLOCK_BYTES);
+        return of(slices, BLOCK_BYTES, true);
     }
 
     /** The pieces with blocks that are as large as possible. */
     static List<Piece> fewest(List<Slice> slices) {
-        return of(slices, Integer.MAX_VALUE);
+        return of(slices, Integer.MAX_VALUE, true);
     }
 
-    private static List<Piece> of(List<Slice> slices, int blockBytes) {
+    /** Like {@link #fewest}, but also joins the blocks of the live log, which may be small. */
+    static List<Piece> full(List<Slice> slices) {
+        return of(slices, Integer.MAX_VALUE, false);
+    }
+
+    private static List<Piece> of(List<Slice> slices, int blockBytes, boolean reusesBlocks) {
         int count = Slice.count(slices);
         if (count > 0 && count < EVENTS_MIN && !hasBlocks(slices)) {
             return List.of(new Piece(slices, null));
         }
         try (BlockWriter writer = BlockWriter.borrow()) {
-            SliceBlocks cut = new SliceBlocks(slices, writer, blockBytes);
+            SliceBlocks cut = new SliceBlocks(slices, writer, blockBytes, reusesBlocks);
             cut.all(slices);
             return cut.pieces;
         }
@@ -102,7 +109,7 @@ final class SliceBlocks {
         // The number of events at the start of the current slice that a reused block of the previous slice has covered.
         int taken = 0;
         for (Slice slice : slices) {
-            Map<Integer, Block> kept = kept(slice.chunk());
+            Map<Integer, Block> kept = reusesBlocks ? kept(slice.chunk()) : Map.of();
             int i = slice.from() + taken;
             while (i < slice.to()) {
                 Block block = kept.isEmpty() ? null : kept.get(i);

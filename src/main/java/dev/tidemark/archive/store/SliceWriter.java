@@ -55,6 +55,10 @@ final class SliceWriter {
      */
     private static final long LONG_FILE_EXCERPTS_MAX = EXCERPTS_PER_INDEX_PAGE - 4_096;
 
+    /** Half of the excerpts that the finer index can hold. */
+    private static final long FILLING_EXCERPTS =
+            RollFileHeader.INDEX_ENTRIES_MAX * RollFileHeader.SPACING_OF_BLOCKS / 2;
+
     private final OpenFiles files;
     private final Archive archive;
     private final ArchiveFolder folder;
@@ -114,7 +118,9 @@ final class SliceWriter {
         int cycle = cycleFor(first);
         check(slices, events, cycle);
         // A piece is here a run of events that becomes one block, or one excerpt for each event.
-        List<Piece> pieces = archive.writesBlocks() ? SliceBlocks.of(slices) : List.of(new Piece(slices, null));
+        List<Piece> pieces = archive.writesBlocks()
+                ? blocksAfter(cycle == appended.cycle ? appended.count : 0, slices)
+                : List.of(new Piece(slices, null));
         long bytes = pieces.stream().mapToLong(Piece::bytesMax).sum();
         // A slice of a later day usually begins a new file. But if it fits into the newest file, it is appended there,
         // which makes that a long file. begin() first raises the data directory's format, so that releases without long
@@ -131,6 +137,11 @@ final class SliceWriter {
             into.codec().trim();
             into.checkAddress(appended);
         }
+    }
+
+    /** Cuts a slice into blocks for a file that has this many excerpts. A file that fills up gets as few as possible. */
+    static List<Piece> blocksAfter(long excerpts, List<Slice> slices) {
+        return excerpts < FILLING_EXCERPTS ? SliceBlocks.of(slices) : SliceBlocks.full(slices);
     }
 
     /**
@@ -360,14 +371,14 @@ final class SliceWriter {
      */
     private void checkIndex(int cycle, long excerpts) throws IOException {
         // The file is far below the limit even with the finer index, so its header needn't be read.
-        if (excerpts < RollFileHeader.INDEX_ENTRIES_MAX * RollFileHeader.SPACING_OF_BLOCKS / 2) {
+        if (excerpts < FILLING_EXCERPTS) {
             return;
         }
         long excerptsMax = RollFileHeader.INDEX_ENTRIES_MAX * FileRewrite.spacingOf(folder.file(cycle));
         if (excerpts >= excerptsMax / 2) {
             String warning = "the file " + files.name(cycle) + " of "
-                    + files.stream().name() + " has " + appended.count + " blocks or single events, and folds stop at "
-                    + excerptsMax + "; write to a new stream with roll: hourly";
+                    + files.stream().name() + " has " + appended.count + " of at most " + excerptsMax
+                    + " blocks or single events, so its folds make larger blocks; a stream with roll: hourly avoids that";
             archive.faults().fillsUp(files.stream(), warning);
             if (excerpts > excerptsMax) {
                 throw refused(warning);

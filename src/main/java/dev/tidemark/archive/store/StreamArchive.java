@@ -525,6 +525,11 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
+    public boolean isFillingUp() {
+        return archive.faults().isFillingUp(id);
+    }
+
+    @Override
     public Position sliceEnd(Position first) {
         open();
         return writer.sliceEnd(first);
