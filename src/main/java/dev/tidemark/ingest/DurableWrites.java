@@ -225,7 +225,8 @@ public final class DurableWrites {
         sender.forbid(sequence != null, "Stream-Seq, which refuses the appends of others,");
         checkWritable(stream);
         Producer sent = headers.producer();
-        Producer producer = sent == null ? null : sender.own(sent);
+        ProducerRequest once = sent == null ? null : sender.request(sent, ANY_BODY, request.connection());
+        Producer producer = once == null ? null : once.producer();
         String type = request.contentType();
         boolean hasBody = request.body().length() > 0;
         if (hasBody && (type == null || type.isBlank())) {
@@ -241,7 +242,7 @@ public final class DurableWrites {
                         Problem.Kind.BAD_BODY,
                         "the body has no data; only a close (Stream-Closed: true) may come without a body"));
             }
-            Append append = new Append(stream, request, data, producer, new WriterOrder(producer != null, sequence));
+            Append append = new Append(stream, request, data, once, new WriterOrder(producer != null, sequence));
             return sequence == null
                     ? append.send(0)
                     : streams.beginSequence(stream).compose(begun -> append.send(0));
@@ -268,13 +269,13 @@ public final class DurableWrites {
                 LiveStream stream,
                 DurableRequest request,
                 DurableBatches.Batch data,
-                @Nullable Producer producer,
+                @Nullable ProducerRequest once,
                 WriterOrder order) {
             this.stream = stream;
             this.request = request;
             this.data = data;
             this.order = order;
-            once = producer == null ? null : new ProducerRequest(producer, ANY_BODY, request.connection());
+            this.once = once;
         }
 
         Future<AppendResult> send(long waitedMs) {

@@ -177,7 +177,7 @@ public final class ManyAppends {
             }
             ProducerRequest once = producer == null || hashes == null
                     ? null
-                    : new ProducerRequest(sender.own(producer), hashes.of(events), request.connection());
+                    : sender.request(producer, hashes.of(events), request.connection());
             events = AddedHeaders.toPart(events, sender, parser);
             eventBytes += NewEvent.bytes(events);
             parser.checkTotal(eventBytes);

@@ -1,8 +1,10 @@
 package dev.tidemark.ingest;
 
+import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
+import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
@@ -25,9 +27,11 @@ public record Sender(@Nullable String name, boolean onlyAppends) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Sender.class);
 
-    /** The producer or key under which the stream remembers this client's request. */
-    Producer own(Producer sent) {
-        return onlyAppends ? sent.ownedBy(String.valueOf(name)) : sent;
+    /** This client's request with a producer or key, under the name by which the stream remembers it. */
+    ProducerRequest request(Producer sent, BodyHash body, String connection) {
+        return onlyAppends
+                ? new ProducerRequest(sent.ownedBy(String.valueOf(name)), body, connection)
+                : new ProducerRequest(sent, body, connection, null, name == null ? null : sent.ownedBy(name));
     }
 
     /** Refuses an append that would do more than this client may. */

@@ -4,7 +4,6 @@ import dev.tidemark.event.Headers;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
-import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.body.BodyAdvice;
@@ -100,10 +99,7 @@ final class SharedParts {
                         : events,
                 producer == null
                         ? null
-                        : new ProducerRequest(
-                                sender.own(producer),
-                                StreamIngest.hash(format, time, null, body),
-                                request.connection()),
+                        : sender.request(producer, StreamIngest.hash(format, time, null, body), request.connection()),
                 request.connection(),
                 Map.copyOf(request.lifetimes()),
                 sender.onlyAppends());

@@ -4,7 +4,6 @@ import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
-import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -166,8 +165,7 @@ public final class StreamIngest implements Ingest {
                         : events,
                 producer == null
                         ? null
-                        : new ProducerRequest(
-                                sender.own(producer), hash(format, time, finish, said), request.connection()),
+                        : sender.request(producer, hash(format, time, finish, said), request.connection()),
                 request.expectedEnd(),
                 request.connection(),
                 request.archived(),

@@ -490,6 +490,44 @@ class AppendOnlyIT {
         checkKeysAndProducers(room("{\"stripes\":4}"));
     }
 
+    @Test
+    void aRetryIsRecognizedAfterTheSenderHasGotTheRightToWrite() throws GeneralSecurityException {
+        String promoted = jwt("eve", "write:rooms");
+        for (String room : List.of(room("{}"), room("{\"stripes\":4}"))) {
+            String[] first = {"Producer-Id", "p", "Producer-Epoch", "0", "Producer-Seq", "0"};
+            String[] second = {"Producer-Id", "p", "Producer-Epoch", "0", "Producer-Seq", "1"};
+            String part = part(room, "\"producer\":\"q\",\"epoch\":0,\"seq\":0,", JSON, "1");
+            for (String token : List.of(eve, promoted)) {
+                int status = token.equals(eve) ? 201 : 200;
+                assertEquals(
+                        status, append(token, room, "", "Idempotency-Key", "k").status());
+                assertEquals(status, append(token, room, "", first).status());
+                assertEquals(
+                        status, call(token, "POST", "/v1/events", PARTS, part).status());
+                assertEquals(
+                        status,
+                        call(
+                                        token,
+                                        "POST",
+                                        "/v1/events",
+                                        ENVELOPES,
+                                        Api.envelope(room, 1),
+                                        "Producer-Id",
+                                        "r",
+                                        "Producer-Epoch",
+                                        "0",
+                                        "Producer-Seq",
+                                        "0")
+                                .status());
+            }
+            assertEquals(201, append(promoted, room, "", second).status());
+            assertEquals(200, append(promoted, room, "", second).status());
+            assertEquals(201, append(writer, room, "", "Idempotency-Key", "k").status());
+            assertEquals(200, append(promoted, room, "", "Idempotency-Key", "k").status());
+            assertEquals(6, senders(room).size());
+        }
+    }
+
     void checkKeysAndProducers(String room) throws GeneralSecurityException {
         String key = "k".repeat(255);
         String[] first = {"Producer-Id", "p", "Producer-Epoch", "0", "Producer-Seq", "0"};

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
@@ -167,12 +168,16 @@ class SenderTest {
     @Test
     void onlyAnAppenderHasProducersOfItsOwn() {
         Producer sent = new Producer("p", 0, 0);
-        assertEquals(sent, WRITER.own(sent));
-        assertEquals(APPENDER.own(sent), new Sender("jwt:ada", true).own(sent));
+        assertEquals(sent, own(WRITER, sent));
+        assertEquals(own(APPENDER, sent), own(new Sender("jwt:ada", true), sent));
         assertEquals(
                 3,
-                Stream.of(sent, APPENDER.own(sent), new Sender("jwt:eve", true).own(sent))
+                Stream.of(sent, own(APPENDER, sent), own(new Sender("jwt:eve", true), sent))
                         .distinct()
                         .count());
+    }
+
+    private static Producer own(Sender sender, Producer sent) {
+        return sender.request(sent, BodyHash.of(), "").producer();
     }
 }

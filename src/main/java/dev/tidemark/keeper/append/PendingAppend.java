@@ -29,8 +29,9 @@ public final class PendingAppend {
     private static final NewEntries UNSENT = NewEntries.plain(List.of());
 
     final List<NewEvent> events;
-    /** Identifies the request, for exactly-once; null if the client didn't ask for that. */
-    final @Nullable ProducerRequest request;
+    /** Identifies the request, for exactly-once; null if the client didn't ask for that. {@link ProducerTable} may change its producer. */
+    @Nullable
+    ProducerRequest request;
 
     /** The event that must be the stream's last for this append to succeed; null for no condition. */
     final @Nullable ExpectedEnd expectedEnd;

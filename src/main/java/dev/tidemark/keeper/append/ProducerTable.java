@@ -110,7 +110,10 @@ final class ProducerTable {
 
     /** The writer of a request: its idempotency key, or its producer with epoch and number set to 0. */
     private static Producer writer(PendingAppend append) {
-        Producer producer = request(append).producer();
+        return writer(request(append).producer());
+    }
+
+    private static Producer writer(Producer producer) {
         return producer.isIdempotencyKey() ? producer : new Producer(producer.id(), 0, 0);
     }
 
@@ -154,10 +157,28 @@ final class ProducerTable {
             }
             return false;
         }
+        if (continuesOwned(append.request, nowMs)) {
+            append.request = append.request.asOwned();
+        }
         PendingRequests requestsOfWriter = requestsByProducer.get(writer(append));
         return (requestsOfWriter == null || requestsOfWriter.isOver())
                 ? decide(append, nowMs)
                 : admitAfterPending(requestsOfWriter, append, nowMs);
+    }
+
+    /** True if the sender began this key or producer when it could only append, so that a retry must be looked up there. */
+    private boolean continuesOwned(ProducerRequest request, long nowMs) {
+        Producer owned = request.owned();
+        if (owned == null) {
+            return false;
+        }
+        WriterRequests own = history.find(owned, nowMs);
+        if (own == null) {
+            return requestsByProducer.containsKey(writer(owned));
+        }
+        WriterRequests common = history.find(request.producer(), nowMs);
+        // Of two producers, the one that was used last counts, so that other writers can still fence this one.
+        return common == null || owned.isIdempotencyKey() || !own.isOlderThan(common.lastMs);
     }
 
     /**
