@@ -226,8 +226,8 @@ fold_max_lag: 10s
 # Erased events leave all files and the tier within erase_within too.
 erase_within: 2d
 # If the clock is further than this after the last run, or jumps further ahead, retention and expiry wait, and health warns.
-# They go on once the clock is corrected, or after a restart with a higher value. none, or 1h to 36500d.
-retention_max_pause: none
+# They go on once the clock is corrected, or the server has run for a day with it. none, or 1h to 36500d.
+retention_max_pause: 7d
 # Send buffer of a subscriber. A subscriber that fills it continues from the history, at its own pace. 64KiB to 256MiB.
 subscriber_buffer: 1MiB
 # Time for the last archiving and uploads at a shutdown. 100ms to 1h.

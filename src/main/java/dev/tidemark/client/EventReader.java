@@ -100,7 +100,10 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
         fields.objects("gaps").forEach(gap -> range.gap(Gap.of(gap)));
         if (!fields.isTrue("complete")) {
             throw TidemarkException.of(
-                    TidemarkException.INCOMPLETE, "the server could give the range only up to here", true, null);
+                    TidemarkException.INCOMPLETE,
+                    fields.text("hint", "the server could give the range only up to here"),
+                    true,
+                    null);
         }
         ended = true;
         close();

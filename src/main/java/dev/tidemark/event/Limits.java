@@ -31,6 +31,9 @@ public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, in
 
     public static final int PART_EVENTS_MAX = 10_000;
 
+    /** Maximum time by which ids and their reservation are ahead of a correct clock, except after a large burst of events. */
+    public static final long IDS_AHEAD_MS_MAX = 15_000;
+
     public static final int TAIL_DEFAULT = 10;
     public static final int TAIL_MAX = 10_000;
     public static final int READ_DEFAULT = 1_000;

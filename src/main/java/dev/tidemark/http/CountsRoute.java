@@ -36,7 +36,8 @@ final class CountsRoute {
                                 Searcher.untilResponseEnds(exchange),
                                 fromMs,
                                 toMs,
-                                most)),
+                                most,
+                                exchange.wallMs())),
                 buckets -> exchange.json(200, json(name, buckets)));
     }
 

@@ -1,6 +1,7 @@
 package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -58,11 +59,6 @@ public final class IdReservation {
      * too.
      */
     public static final long LEAD_MS_MAX = AHEAD_MS + LOW_MS + 1_000;
-    /**
-     * Maximum time by which the limit is ahead of a correct clock, except after a large burst of events. A stored limit
-     * that is further ahead counts as written by a wrong clock.
-     */
-    private static final long AHEAD_MS_MAX = 15_000;
 
     private final Store store;
     private final Clock clock;
@@ -165,7 +161,7 @@ public final class IdReservation {
 
     /** True if only a wrong clock explains that a time lies so far after another. */
     public static boolean isFarAhead(long ms, long ofMs) {
-        return ms > ofMs + AHEAD_MS_MAX;
+        return ms > ofMs + Limits.IDS_AHEAD_MS_MAX;
     }
 
     /**

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param generation the stream's generation
  * @param missingMembers the members of a spread stream that didn't respond; the other fields leave them out
  * @param finish null unless the stream is known to be finished
- * @param erased null if no event was ever erased
+ * @param erased null if no event can have been erased
  */
 public record Seam(
         Position earliest,
@@ -58,7 +58,7 @@ public record Seam(
      * A summary of the stream's erasures.
      *
      * @param through the horizon
-     * @param highest the newest erased event
+     * @param highest the newest event that may be erased
      * @param isSweeping true while files may still hold erased payloads
      */
     public record Erased(Position through, Position highest, boolean isSweeping) {

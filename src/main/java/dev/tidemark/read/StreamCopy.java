@@ -63,7 +63,10 @@ public final class StreamCopy {
      * completed.
      */
     public Future<byte[]> next() {
-        return source.onWorker(() -> {source.requireLease(); return pieces == null ? first() : pieces.get();});
+        return source.onWorker(() -> {
+            source.requireLease();
+            return pieces == null ? first() : pieces.get();
+        });
     }
 
     /**

@@ -11,10 +11,11 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A start that is more than a day after the last run is in doubt for a minute, as a jump is in {@link CheckedClock}.
- *   <li>A start or a jump beyond {@code retention_max_pause} stays in doubt until the clock or that setting is corrected.
+ *   <li>A start or a jump beyond {@code retention_max_pause} is in doubt until the shard has run for a day with that clock.
  * </ul>
  *
- * <p>The next owner gets the time that was believed, so a restart ends no doubt. Any thread, and one for {@link #tick}.
+ * <p>The next owner gets the time that was believed, and the {@link LongPause}. So a restart neither ends a doubt nor begins that day anew.
+ * Any thread, and one for {@link #tick}.
  */
 public final class RetentionClock implements Clock {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionClock.class);
@@ -25,6 +26,16 @@ public final class RetentionClock implements Clock {
     private static final long HOUR_MS = 3_600_000;
     private static final long DAY_MS = 24 * HOUR_MS;
     private static final long UNKNOWN = Long.MIN_VALUE;
+
+    /**
+     * A pause beyond the limit that isn't believed yet.
+     *
+     * @param ms its length when it was last seen
+     * @param sinceMs the believed time at which it was first seen
+     */
+    public record LongPause(long ms, long sinceMs) {
+        public static final LongPause NONE = new LongPause(0, 0);
+    }
 
     private enum Doubt {
         NONE,
@@ -41,13 +52,17 @@ public final class RetentionClock implements Clock {
     /** Uptime at which the first minute of work with a possible time ends. */
     private volatile long startEndsMs = Long.MAX_VALUE;
 
+    private volatile LongPause longPause;
+
     private Doubt logged = Doubt.NONE;
 
     /**
      * @param lastRunMs the last {@link #believedMs} of the previous owner; 0 if there was none
+     * @param longPause the last {@link #longPause} of that owner
      * @param pauseMsMax {@link Units#NONE} for no limit
      */
-    public RetentionClock(Clock clock, long lastRunMs, long pauseMsMax) {
+    public RetentionClock(Clock clock, long lastRunMs, LongPause longPause, long pauseMsMax) {
+        this.longPause = longPause;
         this.clock = clock;
         this.pauseMsMax = pauseMsMax;
         offsetMs = lastRunMs == 0 ? UNKNOWN : lastRunMs - upMs();
@@ -85,6 +100,10 @@ public final class RetentionClock implements Clock {
         return offset == UNKNOWN ? 0 : upMs() + offset;
     }
 
+    public LongPause longPause() {
+        return longPause;
+    }
+
     /** Follows the clock, and logs the start and end of a doubt. Call it about once a second, from when the shard serves. */
     public void tick() {
         if (!trouble().isEmpty()) {
@@ -94,9 +113,15 @@ public final class RetentionClock implements Clock {
             startEndsMs = upMs() + CheckedClock.BELIEVED_AFTER_MS;
         }
         long nowMs = wallMs();
-        Doubt doubt = doubtOf(pauseMs(nowMs));
+        long pauseMs = pauseMs(nowMs);
+        Doubt doubt = doubtOf(pauseMs);
+        if (doubt == Doubt.BEYOND_LIMIT) {
+            longPause = continued(nowMs, pauseMs);
+            doubt = waitMs(nowMs, pauseMs) > 0 ? doubt : Doubt.NONE;
+        }
         if (doubt == Doubt.NONE) {
             offsetMs = nowMs - upMs();
+            longPause = LongPause.NONE;
         }
         if (doubt == Doubt.NONE && logged != Doubt.NONE) {
             LOG.info("retention and expiry go on, at {}", Instant.ofEpochMilli(nowMs));
@@ -104,6 +129,18 @@ public final class RetentionClock implements Clock {
             LOG.warn("{}", warning());
         }
         logged = doubt;
+    }
+
+    /** The pause as it is now. It begins anew if the clock has moved by more than the limit once more. */
+    private LongPause continued(long nowMs, long pauseMs) {
+        LongPause last = longPause;
+        boolean isSame = last.ms > 0 && Math.abs(pauseMs - last.ms) <= pauseMsMax;
+        return new LongPause(pauseMs, isSame ? last.sinceMs : nowMs - pauseMs);
+    }
+
+    /** The time that the shard must still run until a pause beyond the limit is believed. */
+    private long waitMs(long nowMs, long pauseMs) {
+        return continued(nowMs, pauseMs).sinceMs + DAY_MS - (nowMs - pauseMs);
     }
 
     /** The reason why retention waits, with the remedy; empty if it doesn't wait. */
@@ -120,8 +157,8 @@ public final class RetentionClock implements Clock {
                         ? "; retention and expiry wait for a minute after the start. If that time is wrong, correct it or stop the server now"
                         : "; retention and expiry wait, because retention_max_pause is "
                                 + Units.formatDuration(pauseMsMax)
-                                + ". Correct the clock. If it is right, restart with retention_max_pause: none, and restore that setting"
-                                + " once they go on");
+                                + ". If that time is wrong, correct it. Otherwise they go on when the server has run for "
+                                + inWords(waitMs(nowMs, pauseMs) + HOUR_MS - 1) + " more");
     }
 
     private static String inWords(long ms) {

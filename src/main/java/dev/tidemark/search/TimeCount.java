@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.FutureIds;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
@@ -60,14 +61,26 @@ public final class TimeCount {
      * @param most greatest number of buckets
      */
     public static Future<Buckets> of(
-            Reads reads, StreamName name, Search.Client client, @Nullable Long fromMs, @Nullable Long toMs, int most) {
+            Reads reads,
+            StreamName name,
+            Search.Client client,
+            @Nullable Long fromMs,
+            @Nullable Long toMs,
+            int most,
+            long nowMs) {
         return reads.seam(name).compose(seam -> {
             Buckets buckets = bucketsFor(name, seam, fromMs, toMs, most);
             if (buckets.fromMs() == buckets.toMs()) {
                 return Future.succeededFuture(buckets);
             }
             TimeCount count = new TimeCount(reads, name, client, seam.generation(), buckets);
-            return fromMs == null ? count.checkLossesBefore().compose(v -> count.count()) : count.count();
+            return FutureIds.hideFromMs(reads, name, seam, Math.min(buckets.toMs(), nowMs), nowMs)
+                    .compose(hiddenMs -> {
+                        if (hiddenMs != Long.MAX_VALUE && buckets.fromMs() <= nowMs) {
+                            buckets.markIncomplete(Position.before(hiddenMs), Position.before(nowMs));
+                        }
+                        return fromMs == null ? count.checkLossesBefore().compose(v -> count.count()) : count.count();
+                    });
         });
     }
 

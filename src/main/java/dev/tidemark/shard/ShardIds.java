@@ -179,8 +179,11 @@ public final class ShardIds {
             file.setRestoredAhead(ahead.idsBelowMs(), archived.ms());
         }
         retentionClock = new RetentionClock(
-                clock, lastRunMs(reserved.last(), newest), options.streams().pauseMsMax());
-        file.setRunClock(retentionClock::believedMs);
+                clock,
+                lastRunMs(reserved.last(), newest),
+                file.longPause(),
+                options.streams().pauseMsMax());
+        file.setRunClock(retentionClock);
         // Everything that is known of the previous owner. The fifth argument is hadStreams: streams that may have come
         // from a tier show that there was such an owner.
         Evidence evidence = new Evidence(

@@ -563,6 +563,10 @@ class ReadIT {
 
             String rest = new String(raw.in.readAllBytes(), StandardCharsets.UTF_8);
             assertFalse(rest.contains(FakeStream.eventId(payloads.length - 1)));
+            JsonObject error = new JsonObject(
+                    rest.substring(rest.lastIndexOf("\n{")).lines().toList().get(1));
+            assertEquals("error", error.getString("type"));
+            assertEquals(how.equals("revoked") ? 401 : 404, error.getInteger("status"));
             assertFalse(rest.contains("\"type\":\"end\"") || rest.endsWith("\r\n0\r\n\r\n"));
         }
     }

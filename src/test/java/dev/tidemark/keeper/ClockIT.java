@@ -3,6 +3,7 @@ package dev.tidemark.keeper;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.read.FutureIds;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
@@ -140,6 +141,7 @@ class ClockIT {
         assertHealthSaysIdsAreAhead();
         assertTrueTimesAreTaken();
         step(PLAIN, plain);
+        assertRangesByTimeReportWhatIdsHide();
         assertNothingIsStoredAtAnImpossibleTime();
         step(PLAIN, plain);
 
@@ -172,6 +174,39 @@ class ClockIT {
         assertTrue(keepers.getString("detail").contains("miss the new events of '"), keepers::encode);
         assertTrue(keepers.getString("detail").contains("test.clock"), keepers::encode);
         assertTrue(newestAt(PLAIN) > System.currentTimeMillis() + 25 * HOUR_MS, "ids stay ahead");
+    }
+
+    private void assertRangesByTimeReportWhatIdsHide() {
+        Api api = server.api();
+        long firstMs = api.events(Api.stream(PLAIN) + "/events").get(0).getLong("at");
+        long endMs = System.currentTimeMillis() + 60_000;
+        Map<String, Boolean> areComplete = Map.of(
+                "to=" + endMs, false,
+                "from=" + (endMs - 60_500) + "&to=" + endMs, false,
+                "to=" + (firstMs + 1), true,
+                "from=" + firstMs, true,
+                "to=" + (endMs + 30 * HOUR_MS), true);
+        areComplete.forEach((range, complete) -> {
+            for (String order : List.of("asc", "desc")) {
+                String path = Api.stream(PLAIN) + "/events?order=" + order + "&" + range;
+                List<JsonObject> lines = api.lines(path);
+                for (JsonObject end : List.of(api.get(path).json(), lines.get(lines.size() - 1))) {
+                    assertEquals(complete, end.getBoolean("complete"), path);
+                    assertEquals(complete ? null : FutureIds.HINT, end.getString("hint"), path);
+                }
+                assertEquals(api.get(path).json().getJsonArray("events").size(), lines.size() - 1, path);
+            }
+        });
+        assertEquals(
+                false, api.get(Api.stream(PLAIN) + "/counts?to=" + endMs).json().getBoolean("complete"));
+        assertEquals(
+                true,
+                api.get(Api.stream(PLAIN) + "/counts?to=" + (firstMs + 1))
+                        .json()
+                        .getBoolean("complete"));
+        assertEquals(
+                true,
+                api.get(Api.stream("quiet") + "/events?to=" + endMs).json().getBoolean("complete"));
     }
 
     private long newestAt(String stream) {

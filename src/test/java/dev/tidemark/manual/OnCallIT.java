@@ -203,7 +203,7 @@ class OnCallIT {
     void theClockWasWrong() throws IOException {
         shell.serve("TIDEMARK_TEST_CLOCK_OFFSET=-40d tidemark serve");
         run("tidemark streams create orders event_max_age=90d; seq 3 | tidemark append orders");
-        shell.serve("TIDEMARK_RETENTION_MAX_PAUSE=7d tidemark serve");
+        shell.serve(" tidemark serve");
         awaitRunbook("keepers", Runbook.CLOCK);
 
         reader.follow(section("The clock was wrong"));

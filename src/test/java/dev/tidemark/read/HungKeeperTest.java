@@ -3,6 +3,7 @@ package dev.tidemark.read;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.MemoryArchive;
@@ -14,6 +15,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -59,6 +61,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** A stream over four keepers on real event loops, one of which hangs. */
 class HungKeeperTest {
@@ -249,11 +252,21 @@ class HungKeeperTest {
         }
         liveLog.take();
         for (LiveStream of : List.of(one, stream)) {
-            TailAnswer tail = onLoop(() -> reads.tail(of.name(), 10, View.LIVE, Long.MAX_VALUE));
-            assertEquals(List.of("1"), names(tail.events()));
-            assertFalse(tail.complete()
-                    || scan(of, false).complete()
-                    || scan(of, true).complete());
+            assertFalse(onLoop(() -> reads.tail(of.name(), 0, View.LIVE, Long.MAX_VALUE))
+                    .complete());
+            List<Executable> withPayloads = List.of(
+                    () -> onLoop(() -> reads.tail(of.name(), 10, View.LIVE, Long.MAX_VALUE)),
+                    () -> scan(of, false),
+                    () -> scan(of, true));
+            for (Executable read : withPayloads) {
+                Problem refusal = assertInstanceOf(
+                        Problem.class, assertThrows(AssertionError.class, read).getCause());
+                assertEquals(Problem.Kind.UNAVAILABLE, refusal.kind());
+            }
+            ReadRequest afterTheEnd = ReadRequest.all(View.LIVE)
+                    .startingAfter(EventId.of(of.snapshot().tail()).toString());
+            assertFalse(onLoop(() -> reads.scan(of.name(), afterTheEnd).compose(HungKeeperTest::last))
+                    .complete());
         }
     }
 

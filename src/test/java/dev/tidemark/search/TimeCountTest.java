@@ -127,7 +127,13 @@ class TimeCountTest implements Search.Client {
                 new Class<?>[] {Reads.class},
                 (proxy, method, arguments) -> answer(arguments));
         return TimeCount.of(
-                reads, new StreamName("counted"), this, fromEarliest ? null : START + fromMs, START + toMs, most);
+                reads,
+                new StreamName("counted"),
+                this,
+                fromEarliest ? null : START + fromMs,
+                START + toMs,
+                most,
+                Long.MAX_VALUE / 2);
     }
 
     private void runTurns() {

@@ -50,7 +50,7 @@ class DoubtedClockJobsTest {
     @ParameterizedTest
     @ValueSource(strings = {"delay", "due_at", "unseen due_at", "postponed"})
     void aJobWaitsUntilThePauseIsBelieved(String kind) throws Exception {
-        play(SERVER, FOLDERS, s -> {
+        play(SERVER, FOLDERS + " retention_max_pause=none", s -> {
             Position job = s.append("jobs", dueIn(s, 30 * DAY_MS));
             if (kind.equals("postponed")) {
                 group(s, Map.of());
@@ -85,7 +85,7 @@ class DoubtedClockJobsTest {
 
     @Test
     void aNewJobKeepsItsDelayWhenThePauseIsBelieved() throws Exception {
-        play(SERVER, FOLDERS, s -> {
+        play(SERVER, FOLDERS + " retention_max_pause=none", s -> {
             s.append("jobs", "old");
             group(s, Map.of("delay", "5m"));
             restartAfter40Days(s);

@@ -104,7 +104,10 @@ class IdleTailsTest {
         play(SERVER, YOUNG, s -> {
             rest(s);
             s.world.redis.take();
-            assertFalse(peek(s, 1).complete());
+            assertFalse(peek(s, 0).complete());
+            assertEquals(
+                    Problem.Kind.UNAVAILABLE,
+                    assertThrows(Problem.class, () -> peek(s, 1)).kind());
         });
     }
 

@@ -1,39 +1,39 @@
 package dev.tidemark.simulation;
 
-import java.util.TreeMap;
-import dev.tidemark.read.ReadRequest;
-import java.util.Map;
-import dev.tidemark.group.GroupId;
-import dev.tidemark.event.id.EventId;
-import dev.tidemark.event.id.StreamName;
-import dev.tidemark.group.Groups;
-import io.vertx.core.Future;
-import dev.tidemark.backend.Backend;
-import dev.tidemark.event.StoredFormat;
-import java.util.function.Function;
-import dev.tidemark.group.Take;
-import dev.tidemark.read.View;
-import static dev.tidemark.simulation.ShardScene.YOUNG;
-import dev.tidemark.group.Start;
-import dev.tidemark.simulation.ManyFollowsTest.Client;
-import dev.tidemark.simulation.ManyFollowsTest.Messages;
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
+import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ExpectedEnd;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Start;
+import dev.tidemark.group.Take;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.View;
+import dev.tidemark.simulation.ManyFollowsTest.Client;
+import dev.tidemark.simulation.ManyFollowsTest.Messages;
 import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -109,7 +109,6 @@ class LeaseScriptsTest {
         });
     }
 
-
     /** Another owner may have erased any event meanwhile. */
     @ParameterizedTest
     @CsvSource({FOLDERS + ",1", FOLDERS + ",3", YOUNG + ",1"})
@@ -121,17 +120,30 @@ class LeaseScriptsTest {
             String id = EventId.of(s.append("s", "one")).toString();
             s.run(2_000);
             s.fold("s");
-            s.call(backend -> backend.groups().put(group, Start.EARLIEST, Map.of("ack_wait", "1s"), Groups.Existing.KEEP));
+            s.call(backend ->
+                    backend.groups().put(group, Start.EARLIEST, Map.of("ack_wait", "1s"), Groups.Existing.KEEP));
             Function<Backend, Future<?>> take = backend -> backend.groups()
-                    .take(group, new Take("w", 1, 1 << 20, 0, List.of(), Take.Mode.PLAIN, s.world.random.nextLong() | 1))
+                    .take(
+                            group,
+                            new Take("w", 1, 1 << 20, 0, List.of(), Take.Mode.PLAIN, s.world.random.nextLong() | 1))
                     .map(taken -> taken.events().get(0));
             Map<String, Function<Backend, Future<?>>> reads = new TreeMap<>(Map.of(
                     "tail", backend -> backend.reads().tail(name, 1, View.LIVE, 1 << 20),
                     "peek", backend -> backend.reads().peek(name, 1, View.LIVE, 1 << 20),
                     "event", backend -> backend.reads().event(name, id),
-                    "copy", backend -> backend.reads().copy(name, Position.ZERO).compose(copy -> copy.inFormat(StoredFormat.HEADERS).next()),
-                    "rising", backend -> backend.reads().scan(name, ReadRequest.oldest(1, View.LIVE)).compose(scan -> scan.next(1, 1 << 20)),
-                    "falling", backend -> backend.reads().scan(name, ReadRequest.newest(1, View.LIVE)).compose(scan -> scan.next(1, 1 << 20)),
+                    "copy",
+                            backend -> backend.reads()
+                                    .copy(name, Position.ZERO)
+                                    .compose(copy ->
+                                            copy.inFormat(StoredFormat.HEADERS).next()),
+                    "rising",
+                            backend -> backend.reads()
+                                    .scan(name, ReadRequest.oldest(1, View.LIVE))
+                                    .compose(scan -> scan.next(1, 1 << 20)),
+                    "falling",
+                            backend -> backend.reads()
+                                    .scan(name, ReadRequest.newest(1, View.LIVE))
+                                    .compose(scan -> scan.next(1, 1 << 20)),
                     "take", take));
             reads.values().forEach(read -> s.call(read::apply));
             s.run(5_000);
@@ -166,13 +178,16 @@ class LeaseScriptsTest {
             Messages fromCursor = client.follow("s", first);
             Messages fromEarliest = client.follow("s", "earliest");
             s.world.time.run(1_000);
-            fromCursor.are("UNAVAILABLE");
-            fromEarliest.are("UNAVAILABLE");
+            fromCursor.are("hello");
+            fromEarliest.are("hello");
 
             s.world.redis.arrive();
             s.runUntil("the lease holds again", s.kept("s")::isOurs);
+            s.run(2_000);
             s.append("s", "three");
             s.run(2_000);
+            fromCursor.are("hello two caught_up three");
+            fromEarliest.are("hello one two caught_up three");
             present.are("hello caught_up two three");
         });
     }

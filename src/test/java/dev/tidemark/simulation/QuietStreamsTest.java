@@ -42,7 +42,7 @@ class QuietStreamsTest {
 
     @Test
     void prunedEventsLeaveTheTierToo() throws Exception {
-        play(SERVER_WITH_TIER, "archive.young_bytes=2KiB", server -> {
+        play(SERVER_WITH_TIER, "archive.young_bytes=2KiB retention_max_pause=none", server -> {
             archiveOnTwoDays(server);
             server.stop();
             server.world.time.run(38 * DAY_MS);
@@ -81,7 +81,7 @@ class QuietStreamsTest {
     @ParameterizedTest
     @CsvSource({"none,2KiB", "none,none", "file:///simulated,2KiB"})
     void aStreamThatEndsWithAGapIsPrunedAndKeepsTheGap(String tier, String youngBytesLater) throws Exception {
-        play(SERVER, "archive.young_bytes=2KiB tier.url=" + tier, server -> {
+        play(SERVER, "archive.young_bytes=2KiB retention_max_pause=none tier.url=" + tier, server -> {
             archiveOnTwoDays(server);
             server.append("s", "lost");
             server.site.kill(false);

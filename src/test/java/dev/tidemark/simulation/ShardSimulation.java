@@ -13,6 +13,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.shard.Shard;
+import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -159,6 +160,11 @@ final class ShardSimulation implements BackupTraffic.Others {
             erasers.delete();
             // Restores them as deleted streams.
             backups.complete();
+            Dice year = world.dice("a year ahead");
+            if (year.oneIn(3)) {
+                rest();
+                new YearAhead(world, year, site).run(() -> streams().forEach(this::readWhole));
+            }
             deleteEverything();
             if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {
                 world.holds.oneJobIn = 0;

@@ -26,6 +26,8 @@ class WrongClockScriptsTest {
     private static final long DAY_MS = 86_400_000;
     private static final long AHEAD_MS = 40 * DAY_MS;
 
+    private static final String NO_LIMIT = " retention_max_pause=none";
+
     private static void fill(ShardScene s) throws IOException {
         s.create("aged", Map.of("event_max_age", "30d"));
         s.create("expiring", Map.of("expire_after", "30d"));
@@ -38,6 +40,13 @@ class WrongClockScriptsTest {
         s.kill();
         s.world.time.stepClock(byMs);
         s.start();
+    }
+
+    /** Lets uptime pass quickly. */
+    private static void suspend(ShardScene s, long ms) {
+        s.site.owner.machine.pause();
+        s.world.time.run(ms);
+        s.site.owner.machine.wake();
     }
 
     private static void assertKept(ShardScene s) {
@@ -59,7 +68,7 @@ class WrongClockScriptsTest {
         "CLUSTER," + YOUNG
     })
     void aClockThatIsCorrectedWithinAMinuteRemovesNothing(Plan.Kind kind, String settings) throws Exception {
-        play(kind, settings, s -> {
+        play(kind, settings + NO_LIMIT, s -> {
             fill(s);
             restartLater(s, AHEAD_MS);
             s.run(30_000);
@@ -74,7 +83,7 @@ class WrongClockScriptsTest {
     @EnumSource(Plan.Kind.class)
     void aTruePauseIsBelievedAfterAWholeMinuteOfOneRun(Plan.Kind kind) throws Exception {
         try (LogLines log = new LogLines()) {
-            play(kind, YOUNG, s -> {
+            play(kind, YOUNG + NO_LIMIT, s -> {
                 fill(s);
                 restartLater(s, AHEAD_MS);
                 s.run(35_000);
@@ -93,7 +102,7 @@ class WrongClockScriptsTest {
     @ParameterizedTest
     @EnumSource(Plan.Kind.class)
     void aPauseBeyondTheLimitWaitsForTheOperator(Plan.Kind kind) throws Exception {
-        play(kind, FOLDERS + " retention_max_pause=7d", s -> {
+        play(kind, FOLDERS, s -> {
             fill(s);
             restartLater(s, AHEAD_MS);
             s.run(90_000);
@@ -111,9 +120,59 @@ class WrongClockScriptsTest {
         });
     }
 
+    @ParameterizedTest
+    @EnumSource(Plan.Kind.class)
+    void aYearAheadFor70SecondsRemovesNothingByDefault(Plan.Kind kind) throws Exception {
+        play(kind, "", s -> {
+            fill(s);
+            restartLater(s, 365 * DAY_MS);
+            s.run(70_000);
+            s.append("other", "appends go on");
+            s.world.time.stepClock(-365 * DAY_MS);
+            s.run(70_000);
+            assertKept(s);
+        });
+    }
+
+    /** The owner has run for all but ten minutes of that day, and is then replaced twice. */
+    @ParameterizedTest
+    @EnumSource(Plan.Kind.class)
+    void deletionsGoOnAfterADayWithThatClock(Plan.Kind kind) throws Exception {
+        play(kind, FOLDERS, s -> {
+            fill(s);
+            restartLater(s, AHEAD_MS);
+            s.run(70_000);
+            suspend(s, DAY_MS - 600_000);
+            s.run(20_000);
+            s.stopAndStart();
+            s.run(70_000);
+            s.killAndStart();
+            s.run(70_000);
+            assertKept(s);
+            assertTrue(s.figures().retentionClock().warning().endsWith("has run for 1 h more"));
+            s.run(600_000);
+            assertRemoved(s);
+            assertEquals("", s.figures().retentionClock().warning());
+        });
+    }
+
+    @Test
+    void aSecondJumpBeginsThatDayAnew() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            fill(s);
+            restartLater(s, 8 * DAY_MS);
+            s.run(70_000);
+            suspend(s, DAY_MS - 300_000);
+            s.run(20_000);
+            restartLater(s, AHEAD_MS);
+            s.run(400_000);
+            assertKept(s);
+        });
+    }
+
     @Test
     void aJumpBeyondTheLimitWaitsToo() throws Exception {
-        play(SERVER, "retention_max_pause=7d", s -> {
+        play(SERVER, "", s -> {
             fill(s);
             s.create("finishing", Map.of("finish_after_idle", "30d"));
             s.world.time.stepClock(AHEAD_MS);
@@ -143,7 +202,7 @@ class WrongClockScriptsTest {
     @Test
     void filesAndSegmentsWaitToo() throws Exception {
         try (LogLines log = new LogLines()) {
-            play(SERVER_WITH_TIER, FOLDERS + " archive.file_bytes=none tier.max_lag=1s", s -> {
+            play(SERVER_WITH_TIER, FOLDERS + NO_LIMIT + " archive.file_bytes=none tier.max_lag=1s", s -> {
                 s.create("s", Map.of("archive_max_age", "30d", "live_max_age", "1s"));
                 for (String event : List.of("one", "two", "three")) {
                     s.world.time.stepClock(DAY_MS);

@@ -5,6 +5,8 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.runtime.RetentionClock;
+import dev.tidemark.runtime.RetentionClock.LongPause;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -15,7 +17,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -69,8 +70,10 @@ public final class ReservationFile {
     /** The value of {@link #lastRunMs()} that the file has now. */
     private volatile long lastRunMs;
 
-    /** Supplies the value of {@link #lastRunMs} for each write. Returns 0 until {@link #setRunClock} is called. */
-    private volatile LongSupplier runsAtMs = () -> 0;
+    private volatile LongPause longPause = LongPause.NONE;
+
+    /** Supplies {@link #lastRunMs} and {@link #longPause} for each write. Null until {@link #setRunClock} is called. */
+    private volatile @Nullable RetentionClock runClock;
 
     private volatile Map<Generation, Long> restoredAhead = Map.of();
 
@@ -158,6 +161,7 @@ public final class ReservationFile {
             }
             highestMs = json.getLong("highest_ms", 0L);
             lastRunMs = json.getLong("last_run_ms", 0L);
+            longPause = new LongPause(json.getLong("long_pause_ms", 0L), json.getLong("long_pause_since_ms", 0L));
             restoredAhead = restoredAhead(json.getJsonObject("restored_ahead", new JsonObject()));
             JsonObject marks = json.getJsonObject("progress", new JsonObject());
             progress = new Progress(marks.getLong("writes", 0L), marks.getLong("beat", 0L), marks.getLong("start", 0L));
@@ -239,14 +243,19 @@ public final class ReservationFile {
         return lastRunMs;
     }
 
-    /**
-     * Sets the source of the time that each later write stores as {@link #lastRunMs}.
-     *
-     * @param believedMs the time that the shard takes for true, which differs from the wall clock while a jump of that
-     *     clock is in doubt; 0 if unknown
-     */
-    public void setRunClock(LongSupplier believedMs) {
-        runsAtMs = believedMs;
+    /** The pause that the previous owner didn't believe yet, as {@link #read} has found it. */
+    public LongPause longPause() {
+        return longPause;
+    }
+
+    /** Sets the clock whose believed time each later write stores as {@link #lastRunMs}. */
+    public void setRunClock(RetentionClock clock) {
+        runClock = clock;
+    }
+
+    private long runsAtMs() {
+        RetentionClock clock = runClock;
+        return clock == null ? 0 : clock.believedMs();
     }
 
     /**
@@ -320,7 +329,12 @@ public final class ReservationFile {
         if (reservation.lossMark() != 0) {
             json.put("loss_mark", reservation.lossMark());
         }
-        long runMs = runsAtMs.getAsLong();
+        RetentionClock clock = runClock;
+        LongPause pause = clock == null ? LongPause.NONE : clock.longPause();
+        if (pause.ms() != 0) {
+            json.put("long_pause_ms", pause.ms()).put("long_pause_since_ms", pause.sinceMs());
+        }
+        long runMs = runsAtMs();
         if (runMs != 0) {
             json.put("last_run_ms", runMs);
         }
@@ -354,7 +368,7 @@ public final class ReservationFile {
             Disk.replace(file, format(reservation, next), forced);
             progress = next;
             written = reservation;
-            lastRunMs = runsAtMs.getAsLong();
+            lastRunMs = runsAtMs();
         } catch (IOException e) {
             throw Disk.failed("the reservation of ids in " + file + " can't be written", e);
         }

@@ -213,6 +213,10 @@ public final class Exchange {
         }
     }
 
+    public long wallMs() {
+        return edge.clock.wallMs();
+    }
+
     public long nowNs() {
         return edge.clock.monotonicNs();
     }

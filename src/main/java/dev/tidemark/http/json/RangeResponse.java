@@ -15,6 +15,7 @@ import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.Searcher;
+import dev.tidemark.read.FutureIds;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -121,8 +122,12 @@ public final class RangeResponse {
         if (exchange.hasEnded()) {
             return;
         }
-        // The token may have been revoked since the last piece.
-        exchange.caller().require(Right.READ, name);
+        try {
+            exchange.caller().require(Right.READ, name);
+        } catch (Problem revokedMeanwhile) {
+            failed(revokedMeanwhile);
+            return;
+        }
         int bytesOfPage = Math.min(pullBytes, exchange.pieceBytes());
         pullBytes = Math.min(PULL_BYTES, bytesOfPage * PULL_GROWTH);
         exchange.onResult(
@@ -309,18 +314,42 @@ public final class RangeResponse {
 
     private void finish(boolean bounded) {
         Cursor reached = Objects.requireNonNull(cursor, "no page was taken");
-        if (lines && control && bytes == 0 && out.length() == 0) {
+        if (lines && control && bounded && request.toMs() != null) {
+            // The lines lie in the shared buffer, which can't wait for the seam.
+            JsonOut piece = out;
+            out = new JsonOut(piece.length() + FRAME_BYTES).raw(piece.array(), 0, piece.length());
+            exchange.onResult(seamAtEnd(), seam -> {
+                complete &= seam.succeeded();
+                exchange.guard(() -> endLines(reached, seam.result()));
+            });
+        } else if (lines && control && bytes == 0 && out.length() == 0) {
             // The read may have begun after the finish.
             out = new JsonOut(FRAME_BYTES);
             exchange.onResult(reads.seam(name), seam -> exchange.guard(() -> endLines(reached, seam.result())));
         } else if (lines) {
             endLines(reached, null);
         } else {
-            exchange.on(reads.seam(name), seam -> {
+            exchange.on(bounded ? seamAtEnd() : reads.seam(name), seam -> {
                 jsonEnd(bounded ? null : reached, reached.generation(), seam);
                 exchange.last(form, out);
             });
         }
+    }
+
+    /** Reads the seam, and marks the response as incomplete if ids that are ahead of the clock may hide events from it. */
+    private Future<Seam> seamAtEnd() {
+        long nowMs = exchange.wallMs();
+        Long fromMs = request.fromMs();
+        Long toMs = fromMs != null && fromMs > nowMs ? null : request.toMs();
+        return reads.seam(name)
+                .compose(seam -> FutureIds.hideFromMs(reads, name, seam, toMs, nowMs)
+                        .map(hiddenMs -> {
+                            if (hiddenMs != Long.MAX_VALUE) {
+                                complete = false;
+                                hint = FutureIds.HINT;
+                            }
+                            return seam;
+                        }));
     }
 
     private void endLines(Cursor reached, @Nullable Seam seam) {

@@ -251,14 +251,22 @@ public final class StreamSubscription implements Subscription {
         if (next.failed()) {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused || !isInTime) {
-            // The subscriber can't take the page now. Discard it, because a pause may last for ever and must hold no
-            // memory. The merge-read has already moved past the page, so begin a new one after the last delivery.
-            merge = new MergeRead(
-                    source, merge.readerPosition(delivery.through()), /* fromEarliest= */ false, Position.MAX);
+            // The subscriber can't take the page now, and a pause may last for ever and must hold no memory.
+            discardPage();
             run();
+        } else if (!source.stream().isOurs() && !next.result().events().isEmpty()) {
+            // Another owner may have erased these events.
+            discardPage();
+            beginRetryPause();
         } else {
             deliver(next.result());
         }
+    }
+
+    /** The merge-read has already moved past the page, so begins a new one after the last delivery. */
+    private void discardPage() {
+        merge = new MergeRead(
+                source, merge.readerPosition(delivery.through()), /* fromEarliest= */ false, Position.MAX);
     }
 
     private void deliver(MergePage page) {

@@ -47,24 +47,14 @@ public record SubscriptionStart(
     /**
      * Finds the starting point for a request. If the live log is unreachable, a subscription can still begin at the
      * earliest event or at a cursor. The tail is unknown then, so {@code latest} and {@code tail} fail with
-     * unavailable. A start before the stream's end needs the shard's lease.
+     * unavailable.
      */
     public static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadLimits limits) {
-        return locate(source, request, limits).map(start -> {
-            // A relay may deliver these events from its ring, without another call to the shard.
-            if (start.fromEarliest || start.readerPosition.through().isBefore(Position.max(source.snapshot().tail(), source.watermark()))) {
-                source.requireLease();
-            }
-            return start;
-        });
-    }
-
-    private static Future<SubscriptionStart> locate(StreamSource source, SubscribeRequest request, ReadLimits limits) {
         return source.open().compose(opened -> {
             StreamSnapshot snapshot = source.snapshot();
             // The stream has become idle again right after its opening.
             if (opened && !snapshot.isOpen()) {
-                return locate(source, request, limits);
+                return find(source, request, limits);
             }
             String after = request.after();
             if (request.tail() >= 0) {
@@ -108,6 +98,9 @@ public record SubscriptionStart(
         // All n events are provisional. They are delivered first, each marked and with its cursor, and the subscription
         // then continues after everything in this snapshot.
         List<Slice> newest = provisional.subList(provisional.size() - n, provisional.size());
+        if (n > 0) {
+            source.requireLease();
+        }
         ReaderPosition end = ReaderPosition.after(snapshot);
         return Future.succeededFuture(at(end, end.marked(source.generation(), newest)));
     }

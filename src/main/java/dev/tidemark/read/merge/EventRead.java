@@ -29,7 +29,11 @@ public final class EventRead {
             return erased(source, id);
         }
         return source.open()
-                .compose(opened -> find(source, id, opened)).map(event -> {source.requireLease(); return event;})
+                .compose(opened -> find(source, id, opened))
+                .map(event -> {
+                    source.requireLease();
+                    return event;
+                })
                 .compose(event -> ReservedType.isErased(event.type())
                                 || source.stream().erasure().covers(id)
                         ? erased(source, id)

@@ -302,9 +302,9 @@ public final class RangeRead implements Reads.Scan {
     /** Turns a page of the inner read into a page for the client, and counts its events against the limit. */
     private ReadPage page(MergePage page) {
         if (!page.events().isEmpty()) {
-source.requireLease();
-}
-VisibleEvents visible = VisibleEvents.of(source, page.events(), page.gaps(), descending);
+            source.requireLease();
+        }
+        VisibleEvents visible = VisibleEvents.of(source, page.events(), page.gaps(), descending);
         limit -= Slice.count(visible.events());
         source.recordRangeDepth(page.events(), cachedDepth);
         // "bounded": the read has reached the end of its range. "end": no page follows, for that or another reason.

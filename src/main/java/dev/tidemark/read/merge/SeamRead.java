@@ -1,6 +1,7 @@
 package dev.tidemark.read.merge;
 
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
@@ -109,7 +110,15 @@ public final class SeamRead {
                 source.stream().id().generation(),
                 List.of(),
                 source.stream().finish(),
-                Seam.Erased.of(source.stream().erasure()));
+                erased(source, Position.max(snapshot.tail(), watermark)));
+    }
+
+    /** Without the shard's lease, any event may be erased, so a relay must not serve newcomers from its ring. */
+    private static Seam.@Nullable Erased erased(StreamSource source, Position tail) {
+        Erasure known = source.stream().erasure();
+        return source.stream().isOurs()
+                ? Seam.Erased.of(known)
+                : new Seam.Erased(known.through(), tail, !known.isSwept());
     }
 
     /** Counts the events ever appended. A closed stream has an empty snapshot, so with one stripe, ask its archive. */

@@ -356,7 +356,8 @@ public final class StreamSource {
         if (!stream.isOurs()) {
             throw new Problem(
                     Problem.Kind.UNAVAILABLE,
-                    "this server can't confirm with Redis that it still owns stream '" + stream.name() + "'; try again");
+                    "this server can't confirm with Redis that it still owns stream '" + stream.name()
+                            + "'; try again");
         }
     }
 

@@ -234,14 +234,14 @@ public final class TailRead {
 
     /** Builds the result: applies erasures, and drops the oldest events if they exceed {@code bytesMax}. */
     static TailAnswer toAnswer(StreamSource source, List<Slice> found, boolean complete, Cursor cursor, long bytesMax) {
-        if (!found.isEmpty()) {
-source.requireLease();
-}
-// A tail begins after the events that have expired, and so needs no gap for them.
+        // A tail begins after the events that have expired, and so needs no gap for them.
         List<Slice> events = VisibleEvents.of(source, found, List.of(), false).events();
         List<Slice> fitting = fitting(events, bytesMax);
         if (spannedBytes(fitting) > TailAnswer.SMALL_BYTES_MAX) {
             source.reserve(Pinned.bytes(fitting));
+        }
+        if (!fitting.isEmpty()) {
+            source.requireLease();
         }
         return new TailAnswer(source.stream().id(), fitting, complete && fitting == events, 0, cursor);
     }

@@ -276,7 +276,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
      * operator.
      */
     public static final ConfigurationKey<Long> RETENTION_MAX_PAUSE =
-            key("retention_max_pause", ValueForm.durationOrNone("1h", "36500d"), "none");
+            key("retention_max_pause", ValueForm.durationOrNone("1h", "36500d"), "7d");
     /** Bytes that the server holds for one slow subscriber. Above this, the subscriber is served at its own pace. */
     public static final ConfigurationKey<Long> SUBSCRIBER_BUFFER =
             key("subscriber_buffer", ValueForm.size("64KiB", "256MiB"), "1MiB");
