@@ -1,5 +1,8 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.Event;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
@@ -63,6 +66,12 @@ public final class ArchiveMerge {
     private final ExcerptCodec codec = new ExcerptCodec();
     private final Excerpt excerpt = new Excerpt();
 
+    /** The last ordinal of stripe 0 so far. */
+    private long ordinal;
+
+    /** The end of the losses so far. */
+    private Position lostThrough = Position.ZERO;
+
     /** @param target a new archive with a stripe for each member */
     public ArchiveMerge(Generation generation, List<Member> members, Position cut, ArchiveRebuild target) {
         this.generation = generation;
@@ -95,6 +104,21 @@ public final class ArchiveMerge {
     }
 
     /**
+     * Adds an event after all that {@link #run} has written.
+     *
+     * @param afterMs the event gets a later id, Unix milliseconds
+     */
+    public void append(NewEvent event, long afterMs) {
+        Position end = Position.max(begin, Position.max(target.last(), lostThrough));
+        Position id = new Position(Math.max(end.ms(), afterMs) + 1, 0);
+        ChunkBuilder one = new ChunkBuilder(generation, 0);
+ one.add(0, new Event(id, id, ++ordinal, Event.NO_TIME, false, event.type(), null, event.payload()));
+ codec.event(one.seal(), 0);
+        writeCoded();
+        target.publish();
+    }
+
+    /**
      * Skips the members' events up to {@link #begin}, and writes a first waypoint with their totals. The target takes
      * everything before that waypoint as pruned.
      */
@@ -103,6 +127,7 @@ public final class ArchiveMerge {
         ArchiveTotals before = new ArchiveTotals();
         for (MemberReader reader : readers) {
             StripeCount count = reader.skipBeginning();
+            ordinal = reader.stripe == 0 ? count.lastOrdinal() : ordinal;
             if (count.total() > 0) {
                 counts.put(reader.stripe, count);
                 before.events += count.uncounted() + count.events();
@@ -116,11 +141,15 @@ public final class ArchiveMerge {
 
     private void write(int stripe, Item item) {
         Missing missing = item.missing;
+        if (stripe == 0) {
+            ordinal = Math.max(ordinal, missing == null ? item.ordinal : missing.ordinals.last());
+        }
         if (missing == null) {
             // In its member's archive, each event has stripe 0. Give it the member's number as its stripe.
             ExcerptCodec.moveTo(stripe, item.event);
             target.take(item.event);
         } else {
+            lostThrough = Position.max(lostThrough, missing.through);
             codec.missing(stripe, missing.ordinals, missing.lost, missing.after, missing.through, target.last());
             writeCoded();
         }

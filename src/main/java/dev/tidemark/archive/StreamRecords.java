@@ -550,6 +550,22 @@ public final class StreamRecords {
         }
     }
 
+    /** Removes the folders of a name that have an older stream. Tombstones and unreadable records stay. */
+    public void removeOlder(StreamRecord newer) {
+        for (Path folder : entries(Disk.directoryOf(Archive.folderOf(root, newer.id())))) {
+            StreamRecord other;
+            try {
+                other = folder.endsWith(newer.id().generation().toString()) ? null : read(folder);
+            } catch (IOException unreadable) {
+                continue;
+            }
+            if (other != null && !other.deleted() && !other.id().generation().isAdopted() && other.createdMs() <= newer.createdMs()) {
+                LOG.warn("{} is deleted together with the newer stream of its name", other.id());
+                remove(other.id());
+            }
+        }
+    }
+
     /** Removes the rest of a deleted stream, after {@link Archive#delete}. No error if nothing is there. */
     public void remove(StreamId id) {
         Path folder = Archive.folderOf(root, id);

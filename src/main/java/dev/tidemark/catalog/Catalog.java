@@ -197,14 +197,17 @@ public final class Catalog {
                 });
     }
 
-    /** Turns a collection into an ordinary stream. */
+    /** Turns a collection into an ordinary stream, which finishes at once if it can have a finish. */
     public Future<Void> endCollecting(CatalogEntry stream) {
-        Map<Setting, Long> none = Map.of(Setting.COLLECT, Units.NONE);
+        Map<Setting, Long> changes = new EnumMap<>(Map.of(Setting.COLLECT, Units.NONE));
+        if (stream.settings.with(changes).allows(Setting.FINISH_AFTER_IDLE)) {
+            changes.put(Setting.FINISH_AFTER_IDLE, 1_000L);
+        }
         return revise(
                         stream,
-                        record -> record.with(rules.merge(record.id(), record.settings(), none), null, clock.wallMs())
+                        record -> record.with(rules.merge(record.id(), record.settings(), changes), null, clock.wallMs())
                                 .withEventsFormat(StoredFormat.COLLECTIONS))
-                .onSuccess(stored -> stream.settings = stream.settings.with(none));
+                .onSuccess(stored -> stream.settings = stream.settings.with(changes));
     }
 
     /**
@@ -272,6 +275,11 @@ public final class Catalog {
             LOG.warn("what is left of {} is removed at the next start: {}", stream.id(), failure.getMessage());
             return Future.succeededFuture();
         });
+    }
+
+    /** See {@link RecordStore#removeOlder}. */
+    public Future<Void> removeOlder(CatalogEntry newer) {
+        return store.removeOlder(newer.record);
     }
 
     /** See {@link RecordStore#confirmDeletion}. */

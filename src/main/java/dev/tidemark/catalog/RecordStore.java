@@ -25,6 +25,11 @@ public interface RecordStore {
     /** Removes all data of a deleted stream from Redis and from disk. */
     Future<Void> remove(StreamRecord record);
 
+    /** Removes the folders of older streams of a name, which stay aside while a newer stream has that name. */
+    default Future<Void> removeOlder(StreamRecord newer) {
+        return Future.succeededFuture();
+    }
+
     /**
      * Completes when no loss of a disk or of Redis can bring back a deleted stream of this name, as far as the shard has
      * a tier. Otherwise fails with a retryable problem.

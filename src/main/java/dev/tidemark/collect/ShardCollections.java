@@ -1,5 +1,7 @@
 package dev.tidemark.collect;
 
+import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.CopyHead;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.CollectionHooks;
@@ -83,8 +85,13 @@ public final class ShardCollections implements CollectionHooks {
 
     private void endCollecting(KeeperStream stream) {
         if (!isStopped && !stream.isDeleted()) {
-            ports.streams()
-                    .endCollecting(stream)
+            // A spread stream has no finish. Its notice comes first, so that no kill loses that.
+            Membership member = stream.membership();
+            Future.succeededFuture()
+                    .compose(begun -> member != null && member.isHead()
+                            ? appends.append(stream, 0, List.of(ReservedType.endOfCollection()), null, null).mapEmpty()
+                            : Future.succeededFuture())
+                    .compose(reported -> ports.streams().endCollecting(stream))
                     .onComplete(
                             ended -> LOG.warn(
                                     "stream '{}' is no collection any more, because the number of shards has changed",

@@ -1,5 +1,6 @@
 package dev.tidemark.event;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
@@ -14,6 +15,12 @@ public final class ReservedType {
     public static final String ERASED = "application/vnd.tidemark.erased+json;erased";
 
     private ReservedType() {}
+
+    /** The last notice of a collection that copies no more, and can't have a finish. */
+    public static NewEvent endOfCollection() {
+        String json = "{\"gap\":{\"from\":null,\"to\":null,\"reason\":\"lost\"},\"ended\":true}";
+        return new NewEvent(json.getBytes(StandardCharsets.US_ASCII), NOTICE, Event.NO_TIME, null);
+    }
 
     public static boolean isErased(String type) {
         return type.length() == ERASED.length() && type.equals(ERASED);

@@ -274,6 +274,11 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
         });
     }
 
+    @Override
+    public Future<Void> removeOlder(StreamRecord newer) {
+        return written(newer, () -> records.removeOlder(newer));
+    }
+
     private void removeInBackground(StreamRecord record) {
         removeNow(record.id(), record.stripes()).onFailure(failure -> {
             LOG.debug("the rest of the deleted stream {} is still there: {}", record.id(), failure.getMessage());

@@ -217,6 +217,11 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
     }
 
     @Override
+    public Future<Void> removeOlder(StreamRecord newer) {
+        return folders.removeOlder(newer);
+    }
+
+    @Override
     public Future<Void> remove(StreamRecord record) {
         return queue.catalog().hasTombstone(record.id()) ? removeYoung(record.id()) : folders.remove(record);
     }

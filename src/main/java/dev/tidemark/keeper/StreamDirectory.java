@@ -267,7 +267,10 @@ public final class StreamDirectory implements Streams {
     public Future<Void> endCollecting(KeeperStream collection) {
         return nameLocks
                 .run(collection.name(), () -> catalog.endCollecting(collection.entry))
-                .onSuccess(ended -> count.collections.remove(collection.id()));
+                .onSuccess(ended -> {
+ count.collections.remove(collection.id());
+ report(collection);
+});
     }
 
     // ---- watchers and look-ups
@@ -791,7 +794,7 @@ public final class StreamDirectory implements Streams {
             // A spread stream is only marked as being deleted. Its other members must be deleted before this one, the
             // head.
             Future<String> deleted = stream.membership() == null
-                    ? remove(stream)
+                    ? catalog.removeOlder(stream.entry).compose(alone -> remove(stream))
                     : reviseHead(stream, record -> record.in(Membership.State.DELETING))
                             .map("");
             return deleted.onSuccess(left -> lifetimes.deletedOnRequest(stream));

@@ -98,13 +98,20 @@ public final class OfflineRestore {
             if (options.dropsSizeLimits) {
                 restore.dropSizeLimits();
             }
-            data.fillArchive(restore::run);
+            data.fillArchive(root -> {
+                restore.run(root);
+                if (restore.lacksQueueEntries() && !options.acceptsLoss) {
+                    throw new IOException("the shared queue is damaged or incomplete, and the missing part may have"
+                            + " erasures and deletions of young streams; nothing is restored. Put its files back, or"
+                            + " add --accept-loss, and then repeat the last erasures and deletions");
+                }
+            });
             RestoredLastRun.write(data, LastRunFile.read(backup));
             if (options.acceptsLoss && restore.lacksList()) {
                 notes.accept("--accept-loss has no effect, because any stream may lack its end");
             } else if (options.acceptsLoss && restore.lacksQueueEntries()) {
                 notes.accept(
-                        "--accept-loss has no effect, because the shared queue is damaged, and may have held the end of any stream");
+                        "--accept-loss removes no gap, because the shared queue is damaged, and may have held the end of any stream");
             } else if (options.acceptsLoss) {
                 // The last run may have missed events that were appended before it.
                 Set<Generation> unfinished = UnfinishedRunFile.read(backup)

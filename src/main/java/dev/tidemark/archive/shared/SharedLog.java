@@ -649,6 +649,8 @@ final class SharedLog {
             // Prune by position alone: no limit of bytes, no time that must be kept, and no later bound.
             Position unused = archive.prune(at(through + 1), Long.MAX_VALUE, 0, Position.MAX);
         }
-        return entries.earliest().ms() > through && !isHalfPruned();
+        // The headers in the index have the names and records of deleted streams.
+        boolean keepsHeaders = !index.earliest().equals(Position.ZERO) && index.earliest().ms() <= through;
+        return entries.earliest().ms() > through && !keepsHeaders && !isHalfPruned();
     }
 }

@@ -38,6 +38,11 @@ record TierTombstoneRecords(RecordStore local, TierSync tier, Predicate<StreamId
     }
 
     @Override
+    public Future<Void> removeOlder(StreamRecord newer) {
+        return local.removeOlder(newer);
+    }
+
+    @Override
     public Future<Void> remove(StreamRecord record) {
         tier.owesTombstone(record.id(), isOnlyInQueue.test(record.id()));
         Future<Void> inTier = tier.metrics().isReached() ? tier.storeTombstone(record.id()) : Future.succeededFuture();

@@ -389,6 +389,11 @@ public class TieredStorage extends DiskStorage {
         }
 
         @Override
+        public boolean has(StreamId stream) {
+            return TieredStorage.this.streams().find(stream) != null;
+        }
+
+        @Override
         public void buryInQueue(StreamId stream) {
             young.queue().changes().finishBurying(stream);
         }

@@ -1,5 +1,6 @@
 package dev.tidemark.tier.backup;
 
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveMerge;
 import dev.tidemark.archive.ArchiveRebuild;
@@ -134,7 +135,12 @@ final class SpreadRestore {
         AtomicLong foldMs = new AtomicLong();
         try (Archive archives = new Archive(root, Restore.LIMITS, foldMs::get);
                 ArchiveRebuild archive = new ArchiveRebuild(archives, record, Position.ZERO, foldMs::set)) {
-            new ArchiveMerge(whole.id().generation(), members, cut, archive).run();
+            ArchiveMerge merge = new ArchiveMerge(whole.id().generation(), members, cut, archive);
+            merge.run();
+            if (whole.fixed().isCollection()) {
+                // A stream with stripes has no finish.
+                merge.append(ReservedType.endOfCollection(), Math.max(whole.createdMs(), erasure.highest().ms()));
+            }
             return new Restore.Restored(whole.id(), archive.events(), archive.last(), lost, damage);
         }
     }

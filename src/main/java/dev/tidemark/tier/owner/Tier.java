@@ -1,5 +1,6 @@
 package dev.tidemark.tier.owner;
 
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.id.Position;
@@ -95,6 +96,11 @@ public final class Tier {
     /** The folders of the streams that have a record, once the tier is listed. */
     public Set<StreamObjects> recorded() {
         return objects.records.streams();
+    }
+
+    /** The streams of a name that the listed tier has, and that aren't being removed. Any thread. */
+    public List<StreamId> named(StreamName name) {
+        return objects.records.named(name);
     }
 
     /** The warning about segments that need an operator; empty if there are none. Any thread. */

@@ -1,5 +1,9 @@
 package dev.tidemark.tier.owner;
 
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
+import dev.tidemark.event.id.StreamName;
+import java.util.NavigableMap;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
@@ -29,7 +33,7 @@ final class TierRecords {
     private final TierDeletions deletions;
     private final TierList list;
 
-    private final Map<StreamObjects, Newest> newest = new ConcurrentHashMap<>();
+    private final NavigableMap<StreamObjects, Newest> newest = new ConcurrentSkipListMap<>(Comparator.comparing(StreamObjects::folder));
     /** Deleted streams whose objects wait for their deletion. */
     private final Set<StreamId> beingRemoved = ConcurrentHashMap.newKeySet();
     /** The streams whose local records the log has named as older. */
@@ -80,6 +84,17 @@ final class TierRecords {
 
     Set<StreamObjects> streams() {
         return Set.copyOf(newest.keySet());
+    }
+
+    /** The streams of a name that have a record, and aren't being removed. Any thread. */
+    List<StreamId> named(StreamName name) {
+        String folder = StreamObjects.folderOf(name);
+        return newest.tailMap(new StreamObjects(folder)).keySet().stream()
+                .takeWhile(stream -> stream.folder().startsWith(folder))
+                .flatMap(stream -> Stream.ofNullable(stream.generation()))
+                .map(generation -> new StreamId(name, generation))
+                .filter(stream -> !beingRemoved.contains(stream))
+                .toList();
     }
 
     /** The name of the newest record of each stream that isn't being removed, in the order of the folders. */

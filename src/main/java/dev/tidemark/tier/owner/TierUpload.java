@@ -393,7 +393,7 @@ public final class TierUpload {
 
     /** Deletes a shard's tombstones that are older than {@code keptMs}, if a check of them is due. */
     public void sweepTombstones(long keptMs) throws IOException {
-        objects.tombstones.sweepIfDue(keptMs);
+        objects.tombstones.sweepIfDue(keptMs, objects.records::has);
     }
 
     /** Ends the uploads in progress after their present segments. Any thread. */

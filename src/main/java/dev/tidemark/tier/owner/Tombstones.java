@@ -1,5 +1,9 @@
 package dev.tidemark.tier.owner;
 
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
@@ -101,8 +105,13 @@ public final class Tombstones {
      * Queues the tombstones that are older than {@code keptMs} for deletion. Does nothing until a quarter of that time
      * has passed since the last sweep, or while the clock can't be trusted. A tombstone of an older release has no
      * time, and gets the present one.
+     *
+     * <p>A tombstone stays until a listing shows nothing of its stream, because a paused owner's upload may arrive late.
+     * Such objects are queued for deletion.
+     *
+     * @param isKnown true for a stream that this owner has, or is removing
      */
-    void sweepIfDue(long keptMs) throws IOException {
+    void sweepIfDue(long keptMs, Predicate<StreamObjects> isKnown) throws IOException {
         long pauseMs = hasSwept ? keptMs / 4 : Math.min(keptMs / 4, FIRST_SWEEP_MS);
         if ((clock.monotonicNs() - sweptNs) / 1_000_000 < pauseMs
                 || !clock.trouble().isEmpty()) {
@@ -111,13 +120,17 @@ public final class Tombstones {
         sweptNs = clock.monotonicNs();
         hasSwept = true;
         List<String> untimed = new ArrayList<>();
+        Map<String, List<String>> due = new LinkedHashMap<>();
         for (ObjectStore.Stored object : store.list(ROOT)) {
             Matcher timed = TIMED.matcher(object.name());
             if (timed.matches() && clock.retentionMs() - Long.parseLong(timed.group(1)) >= keptMs) {
-                deletions.soon(object.name());
+                due.computeIfAbsent(StreamObjects.folderOf(object.name()), folder -> new ArrayList<>()).add(object.name());
             } else if (object.name().endsWith("/" + NAME)) {
                 untimed.add(object.name());
             }
+        }
+        if (!due.isEmpty()) {
+            deleteUnlessNeeded(due, isKnown);
         }
         // Replace each tombstone without a time: store one with the present time, and then delete the old one.
         ParallelRequests.run(
@@ -128,5 +141,21 @@ public final class Tombstones {
                     return name;
                 },
                 deletions::soon);
+    }
+
+    /** @param due the names of old tombstones, by their folders */
+    private void deleteUnlessNeeded(Map<String, List<String>> due, Predicate<StreamObjects> isKnown) throws IOException {
+        Set<String> needed = new HashSet<>();
+        for (ObjectStore.Stored object : store.list(StreamObjects.ROOT)) {
+            StreamObjects stream = StreamObjects.owning(object.name());
+            if (stream != null && due.containsKey(folderOf(stream))) {
+                needed.add(folderOf(stream));
+                if (!isKnown.test(stream)) {
+                    deletions.soon(object.name());
+                }
+            }
+        }
+        due.keySet().removeAll(needed);
+        due.values().forEach(tombstones -> tombstones.forEach(deletions::soon));
     }
 }

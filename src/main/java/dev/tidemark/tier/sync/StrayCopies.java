@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Warns of streams that a single server's tier has, and its data directory hasn't. They may have been deleted while the
- * server ran without the tier. But their folders may also just be missing, so only an operator removes the copies. Runs
+ * Warns of streams that a single server's tier has, and its data directory hasn't. Their folders may just be missing,
+ * so only an operator removes the copies. Runs
  * on the worker for uploads; any thread may read the warning.
  */
 final class StrayCopies {
@@ -54,7 +54,7 @@ final class StrayCopies {
             return;
         }
         checkAtNs = clock.monotonicNs() + CHECK_EVERY_NS;
-        StreamRecord record = recordIn(first);
+        StreamRecord record = recordIn(store, first);
         if (record == null || record.deleted() || Files.exists(Archive.folderOf(archive, record.id()))) {
             suspects.remove();
             checkAtNs = clock.monotonicNs();
@@ -69,7 +69,7 @@ final class StrayCopies {
         }
     }
 
-    private @Nullable StreamRecord recordIn(StreamObjects stream) throws IOException {
+    static @Nullable StreamRecord recordIn(ObjectStore store, StreamObjects stream) throws IOException {
         List<ObjectStore.Stored> records = store.list(StreamObjects.folderOf(stream.record(0, 0)));
         return records.isEmpty() ? null : RecordText.parse(StreamObjects.text(store, records.get(records.size() - 1)));
     }

@@ -1,5 +1,9 @@
 package dev.tidemark.tier.sync;
 
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.archive.data.Disk;
+import java.util.Comparator;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
@@ -151,6 +155,9 @@ public final class TierSync {
         /** Wakes an idle stream, so that it is among {@link #streams}; null if it is deleted. */
         @Nullable
         LiveStream wake(StreamId stream);
+
+        /** True if the shard has a stream, awake or idle. */
+        boolean has(StreamId stream);
 
         /** Makes sure that the shared queue records a deletion, if it has the stream. Blocking I/O. */
         void buryInQueue(StreamId stream);
@@ -627,12 +634,7 @@ public final class TierSync {
 
     /** True if the listed tier has events of a stream of this name that isn't known to be deleted. */
     public boolean hasUndeleted(StreamName name) {
-        String folder = StreamObjects.folderOf(name);
-        return tier.recorded().stream()
-                .filter(stream -> stream.folder().startsWith(folder))
-                .flatMap(stream -> Stream.ofNullable(stream.generation()))
-                .map(generation -> new StreamId(name, generation))
-                .anyMatch(stream -> !isPurging(stream) && size(stream, 0).bytes() > 0);
+        return tier.named(name).stream().anyMatch(stream -> !isPurging(stream) && size(stream, 0).bytes() > 0);
     }
 
     public boolean isPurging(StreamId stream) {
@@ -668,10 +670,14 @@ public final class TierSync {
                 .otherwiseEmpty();
     }
 
-    /** Completes when the tier has the deletions of all streams that have had a name. */
+    /**
+     * Completes when the tier has the deletions of all streams that have had a name. That includes older ones whose
+     * folders were missing when the name was used again, because a start from the tier would serve them.
+     */
     public Future<Void> awaitTombstones(StreamName name) {
         boolean isOwed = unburied().stream().anyMatch(stream -> stream.name().equals(name))
-                || (uploadedQueueDeletions < queueDeletions.get()
+                || !formerStreams(name).isEmpty()
+ || (uploadedQueueDeletions < queueDeletions.get()
                         && shard.sharedQueue().isPresent());
         return !isOwed
                 ? Future.succeededFuture()
@@ -679,8 +685,18 @@ public final class TierSync {
                     long deletions = queueDeletions.get();
                     tier.upload.uploadQueueDeletions();
                     uploadedQueueDeletions = deletions;
+                    var unused = bury();
+                    // The tier is listed by now.
+                    unburied.addAll(formerStreams(name));
                     return bury();
                 });
+    }
+
+    /** The tier's streams of a name that this shard lacks. An adopted stream's past may have another name here. */
+    private List<StreamId> formerStreams(StreamName name) {
+        return tier.named(name).stream()
+                .filter(stream -> !stream.generation().isAdopted() && !shard.has(stream))
+                .toList();
     }
 
     private List<StreamId> unburied() {
@@ -741,13 +757,14 @@ public final class TierSync {
         });
     }
 
-    private void findStrays() {
+    private void findStrays() throws IOException {
         StrayCopies known = strays;
         if (known == null) {
             // Suspects are the streams that have a record in the tier, and are neither awake nor idle here.
             Set<StreamObjects> suspects = new HashSet<>(tier.recorded());
             sources(shard).forEach(source -> suspects.remove(StreamObjects.of(source.id())));
             shard.idleFolders().keySet().forEach(stream -> suspects.remove(StreamObjects.of(stream)));
+            buryDeleted(suspects);
             known = new StrayCopies(store, data.archive(), suspects, clock);
             strays = known;
         }
@@ -756,6 +773,20 @@ public final class TierSync {
         } catch (IOException e) {
             LOG.debug("the tier's other streams are looked at later: {}", e.getMessage());
         }
+    }
+
+    /** Buries the streams that this server has deleted while it ran without the tier, and takes them out of the set. */
+    private void buryDeleted(Set<StreamObjects> suspects) throws IOException {
+        Set<Generation> deletedHere = data.deleted(Disk.REAL)
+                .among(suspects.stream().flatMap(stream -> Stream.ofNullable(stream.generation())).collect(Collectors.toSet()));
+        for (StreamObjects stream : suspects.stream().sorted(Comparator.comparing(StreamObjects::folder)).toList()) {
+            StreamRecord record = deletedHere.contains(stream.generation()) ? StrayCopies.recordIn(store, stream) : null;
+            if (record != null && !shard.has(record.id()) && !record.id().generation().isAdopted()) {
+                unburied.add(record.id());
+                suspects.remove(stream);
+            }
+        }
+        var unused = bury();
     }
 
     /**

@@ -334,16 +334,17 @@ class QueueLimitsTest {
     }
 
     /** An archive can't begin with a file whose first waypoint is unreadable, so the file before it stays. */
-    @Test
-    void aSweepWaitsForAFileThatACompactionCouldNotRemove() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSweepWaitsForAFileThatACompactionCouldNotRemove(boolean isOfIndex) throws IOException {
         begin(2, MIB, MIB);
         scene.foldAll(5);
         QueueUpkeep upkeep = scene.queue.upkeep();
         upkeep.sweep();
         scene.tend(ROOMY);
         upkeep.completeIndex();
-        List<Path> all = QueueOnDisk.rollFiles(files.entries().path());
-        Path old = all.get(0);
+        List<Path> all = QueueOnDisk.rollFiles((isOfIndex ? files.index() : files.entries()).path());
+ Path old = all.get(0);
         ArchiveFiles.flip(all.get(all.size() - 1), RollFileHeader.FIRST_EXCERPT_AT + 12);
 
         for (int step = 0; !upkeep.isSwept(); step++) {

@@ -1,5 +1,6 @@
 package dev.tidemark.tier.backup;
 
+import dev.tidemark.server.OfflineRestore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -229,6 +230,13 @@ class RestoredTierIT {
         assertEquals(!spoiled.equals("nothing"), restore.lacksQueueEntries());
         if (restore.lacksQueueEntries()) {
             assertThrows(IOException.class, () -> restore.reserveUnusable(root, false));
+            // The missing part may have erasures and deletions.
+            var unused = source("other", 2).add();
+ Path data = dir.resolve("data");
+            IOException refusal = assertThrows(IOException.class, () -> OfflineRestore.run(
+                    store, data, new OfflineRestore.Options(false, false, false), stream -> {}, note -> {}));
+            assertTrue(refusal.getMessage().contains("--accept-loss"), refusal::getMessage);
+            OfflineRestore.mustBeEmpty(data);
         } else {
             restore.reserveUnusable(root, false);
         }
