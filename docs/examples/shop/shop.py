@@ -5,7 +5,6 @@ import sqlite3
 import sys
 import time
 from collections.abc import Callable
-from datetime import datetime, timedelta, timezone
 
 import tidemark
 
@@ -39,7 +38,7 @@ def history(order: str) -> None:
 
 
 def delete(order: str) -> None:
-    client.erase_before(order, datetime.now(timezone.utc) + timedelta(days=1))  # all events, and their copies
+    client.erase_before(order, client.append(order, {"type": "deleted"}).last)  # also their copies
     client.delete(order)
 
 
@@ -51,8 +50,6 @@ def project() -> None:
     [after] = db.execute("select cursor from position").fetchone()
     for copy in client.follow("all-orders", after=after, on_gap=warn):
         order, event = copy.data.get("stream"), copy.data.get("data")
-        if copy.data.get("deleted"):
-            event = {"type": "deleted"}
         if not isinstance(event, dict) or "type" not in event:  # such as a gap, or an erased event
             warn(copy.data)
             continue

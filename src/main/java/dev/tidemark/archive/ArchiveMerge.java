@@ -1,14 +1,14 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.event.chunk.ChunkBuilder;
-import dev.tidemark.event.NewEvent;
-import dev.tidemark.event.Event;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.ProducerCheckpoint;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
@@ -112,8 +112,8 @@ public final class ArchiveMerge {
         Position end = Position.max(begin, Position.max(target.last(), lostThrough));
         Position id = new Position(Math.max(end.ms(), afterMs) + 1, 0);
         ChunkBuilder one = new ChunkBuilder(generation, 0);
- one.add(0, new Event(id, id, ++ordinal, Event.NO_TIME, false, event.type(), null, event.payload()));
- codec.event(one.seal(), 0);
+        one.add(0, new Event(id, id, ++ordinal, Event.NO_TIME, false, event.type(), null, event.payload()));
+        codec.event(one.seal(), 0);
         writeCoded();
         target.publish();
     }

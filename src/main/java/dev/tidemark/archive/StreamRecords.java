@@ -559,7 +559,10 @@ public final class StreamRecords {
             } catch (IOException unreadable) {
                 continue;
             }
-            if (other != null && !other.deleted() && !other.id().generation().isAdopted() && other.createdMs() <= newer.createdMs()) {
+            if (other != null
+                    && !other.deleted()
+                    && !other.id().generation().isAdopted()
+                    && other.createdMs() <= newer.createdMs()) {
                 LOG.warn("{} is deleted together with the newer stream of its name", other.id());
                 remove(other.id());
             }

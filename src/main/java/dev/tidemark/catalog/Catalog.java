@@ -205,7 +205,8 @@ public final class Catalog {
         }
         return revise(
                         stream,
-                        record -> record.with(rules.merge(record.id(), record.settings(), changes), null, clock.wallMs())
+                        record -> record.with(
+                                        rules.merge(record.id(), record.settings(), changes), null, clock.wallMs())
                                 .withEventsFormat(StoredFormat.COLLECTIONS))
                 .onSuccess(stored -> stream.settings = stream.settings.with(changes));
     }

@@ -62,7 +62,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--accept-loss",
             description = "Mark no gap where the backup ends: nothing was appended since, or the loss is settled."
- + " Also restores from a damaged shared queue.")
+                    + " Also restores from a damaged shared queue.")
     private boolean acceptsLoss;
 
     @Mixin

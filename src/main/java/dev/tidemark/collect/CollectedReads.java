@@ -67,10 +67,11 @@ public record CollectedReads(Reads reads, EventLoop.Current loops) implements Re
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
         // New copies come after every cursor.
-        return request.before() != null
+        Future<Scan> started = request.before() != null
                 ? reads.scan(name, request)
                 : afterCopies(
                         name, () -> reads.scan(name, request), scan -> new WithoutEnd(scan, request.descending()));
+        return started.map(scan -> new NoticeGaps(scan, request.descending()));
     }
 
     /** Marks a scan's pages as incomplete, like those of a read whose newest part is unreachable. */

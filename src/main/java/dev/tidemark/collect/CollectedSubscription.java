@@ -17,11 +17,10 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Wraps a subscription to any stream. A subscription to a collection is caught up only when the pending copies are
- * there. One that closes on a gap also closes on a notice. On the subscriber's loop.
+ * there. A notice comes with a gap, or ends a subscription that closes on gaps. On the subscriber's loop.
  */
 final class CollectedSubscription extends SubscriptionWrapper {
     private static final long RETRY_MS = 250;
@@ -85,19 +84,43 @@ final class CollectedSubscription extends SubscriptionWrapper {
 
     @Override
     public void events(List<Slice> events) {
-        for (int s = 0; request.closeOnGap() && s < events.size(); s++) {
-            Slice slice = events.get(s);
+        if (!hasNotice(events)) {
+            // The same list, whose encoding followers share.
+            super.events(events);
+            return;
+        }
+        for (Slice slice : events) {
+            Chunk chunk = slice.chunk();
+            int from = slice.from();
+            for (int i = from; i < slice.to() && !isClosed(); i++) {
+                if (ReservedType.isNotice(chunk.type(i)) && request.closeOnGap()) {
+                    deliver(chunk, from, i + 1);
+                    endAt(chunk, i);
+                } else if (ReservedType.isNotice(chunk.type(i))) {
+                    deliver(chunk, from, i);
+                    super.gap(NoticeGaps.of(chunk, i), seam().earliest());
+                    from = i;
+                }
+            }
+            deliver(chunk, from, slice.to());
+        }
+    }
+
+    private static boolean hasNotice(List<Slice> events) {
+        for (Slice slice : events) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 if (ReservedType.isNotice(slice.chunk().type(i))) {
-                    super.events(Stream.concat(
-                                    events.stream().limit(s), Stream.of(new Slice(slice.chunk(), slice.from(), i + 1)))
-                            .toList());
-                    endAt(slice.chunk(), i);
-                    return;
+                    return true;
                 }
             }
         }
-        super.events(events);
+        return false;
+    }
+
+    private void deliver(Chunk chunk, int from, int to) {
+        if (from < to && !isClosed()) {
+            super.events(List.of(new Slice(chunk, from, to)));
+        }
     }
 
     private void endAt(Chunk chunk, int notice) {

@@ -1,9 +1,9 @@
 package dev.tidemark.collect;
 
-import dev.tidemark.event.settings.Membership;
-import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.CopyHead;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.keeper.CollectionHooks;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.runtime.CallerContext;
@@ -89,7 +89,8 @@ public final class ShardCollections implements CollectionHooks {
             Membership member = stream.membership();
             Future.succeededFuture()
                     .compose(begun -> member != null && member.isHead()
-                            ? appends.append(stream, 0, List.of(ReservedType.endOfCollection()), null, null).mapEmpty()
+                            ? appends.append(stream, 0, List.of(ReservedType.endOfCollection()), null, null)
+                                    .mapEmpty()
                             : Future.succeededFuture())
                     .compose(reported -> ports.streams().endCollecting(stream))
                     .onComplete(

@@ -268,9 +268,9 @@ public final class StreamDirectory implements Streams {
         return nameLocks
                 .run(collection.name(), () -> catalog.endCollecting(collection.entry))
                 .onSuccess(ended -> {
- count.collections.remove(collection.id());
- report(collection);
-});
+                    count.collections.remove(collection.id());
+                    report(collection);
+                });
     }
 
     // ---- watchers and look-ups

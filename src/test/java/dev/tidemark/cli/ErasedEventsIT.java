@@ -105,8 +105,21 @@ class ErasedEventsIT {
                 "noticed",
                 Files.writeString(dir.resolve("of-a-collection"), line).toString());
 
-        assertEquals(line, run("export", "noticed").text());
-        assertEquals(1, matches("noticed", "@.n == 1").size());
+        Command export = Command.against(SERVER.url(), "export", "noticed");
+        assertEquals(line, export.text());
+        assertEquals(1, export.exit(), export::err);
+        assertEquals(
+                1,
+                api.get(Api.stream("noticed") + "/events")
+                        .json()
+                        .getJsonArray("gaps")
+                        .size());
+        assertEquals(
+                1,
+                api.get(Api.stream("noticed") + "/events?" + Api.filter("@.n == 1"))
+                        .json()
+                        .getJsonArray("events")
+                        .size());
         GroupAt group = new GroupAt(api, "noticed", "g");
         assertEquals(201, group.put("{\"on_gap\":\"stop\"}").status());
         Command stopped = Command.against(SERVER.url(), "consume", "noticed", "g", "--until-done");

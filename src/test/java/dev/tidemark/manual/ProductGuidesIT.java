@@ -172,7 +172,8 @@ class ProductGuidesIT {
 
             assertEquals("", shell.run("python3 shop.py place orders/9 90"));
             awaitOutput(shell, "python3 shop.py report", report + "orders/9 placed 90\n");
-            assertEquals("2\n", shell.run("""
+            // Each of its two copies once, and the report of its deletion.
+            assertEquals("3\n", shell.run("""
                     kill $(jobs -p); wait; rm shop.db
                     python3 shop.py project > project.log 2>&1 &
                     curl $TIDEMARK_URL/v1/streams/all-orders/events | grep -o '"stream":"orders/1"' | wc -l

@@ -1,6 +1,9 @@
 package dev.tidemark.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.tidemark.backend.Backend;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
@@ -45,7 +48,7 @@ final class CollectionClient {
         name = new StreamName("of-" + prefix);
     }
 
-    /** The payloads and gaps of one read. */
+    /** The payloads of one read, and the gaps other than those of notices. */
     static final class Content {
         final List<JsonObject> events = new ArrayList<>();
         final List<Gap> gaps = new ArrayList<>();
@@ -60,12 +63,17 @@ final class CollectionClient {
 
         private Future<Content> pull(Reads.Scan scan) {
             return scan.next(1_000, 1 << 16).compose(page -> {
+                List<Gap> own = new ArrayList<>(page.gaps());
                 for (Slice slice : page.events()) {
                     for (int i = slice.from(); i < slice.to(); i++) {
                         events.add(new JsonObject(Buffer.buffer(slice.chunk().payload(i))));
+                        if (ReservedType.isNotice(slice.chunk().type(i))) {
+                            Position notice = slice.chunk().position(i);
+                            assertTrue(own.removeIf(gap -> gap.to().equals(notice)), "a notice has no gap");
+                        }
                     }
                 }
-                gaps.addAll(page.gaps());
+                gaps.addAll(own);
                 generation = page.cursor().generation();
                 isComplete = page.complete();
                 return page.end() || !isComplete ? Future.succeededFuture(this) : pull(scan);

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -481,6 +482,33 @@ class CollectionScriptsTest {
                     ? assertThrows(Problem.class, take::get).detail()
                     : ScriptedClient.texts(take.get().events()).toString();
             assertTrue(told.contains("o/1") && told.contains("lost"), told);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPageWithANoticeHasItsGap(boolean descending) throws Exception {
+        play(SERVER, "", s -> {
+            collectALoss(s);
+            ScriptedClient.Read read = s.read("all", descending);
+            Position notice = List.copyOf(read.byId().keySet()).get(1);
+            assertEquals(List.of(new Gap(EventId.lastBelow(notice), notice, Gap.Reason.LOST)), read.gaps());
+        });
+    }
+
+    @Test
+    void aFollowerGetsAGapBeforeANotice() throws Exception {
+        play(SERVER, "", s -> {
+            collectALoss(s);
+            List<String> got = new ManyFollowsTest.Client(s).follow("all", "earliest", false).all;
+            s.run(500);
+            assertEquals("lost", got.get(2));
+            assertTrue(
+                    got.size() == 6
+                            && got.get(1).endsWith("data:a}")
+                            && got.get(3).contains("gap:")
+                            && got.get(4).endsWith("data:b}"),
+                    got::toString);
         });
     }
 

@@ -101,6 +101,13 @@ class ErasedCopiesTest {
                             .events())
                     .toString()
                     .contains("<<c>>"));
+            Position blank = s.read("all").byId().firstKey();
+            assertEquals(
+                    Problem.Kind.EXPIRED,
+                    assertThrows(
+                                    Problem.class,
+                                    () -> s.call(backend -> backend.reads().event(ALL, text(blank))))
+                            .kind());
             assertRemains(s, "b d other");
             assertTrue(s.kept("all").erasure().isSwept());
             s.assertAuditAddsUp("all");

@@ -1,23 +1,24 @@
 package dev.tidemark.simulation;
 
-import java.nio.file.Files;
-import dev.tidemark.livelog.FakeLiveLog;
-import java.io.IOException;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.Map;
-import java.nio.file.Path;
-import dev.tidemark.archive.data.Disk;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.livelog.FakeLiveLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** No other copy brings a deleted stream back. */
 class ReturningStreamsTest {

@@ -650,7 +650,8 @@ final class SharedLog {
             Position unused = archive.prune(at(through + 1), Long.MAX_VALUE, 0, Position.MAX);
         }
         // The headers in the index have the names and records of deleted streams.
-        boolean keepsHeaders = !index.earliest().equals(Position.ZERO) && index.earliest().ms() <= through;
+        boolean keepsHeaders =
+                !index.earliest().equals(Position.ZERO) && index.earliest().ms() <= through;
         return entries.earliest().ms() > through && !keepsHeaders && !isHalfPruned();
     }
 }

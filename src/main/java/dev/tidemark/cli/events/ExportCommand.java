@@ -131,7 +131,14 @@ public final class ExportCommand extends StreamCommand {
         Deque<byte[]> left = new ArrayDeque<>(missing);
         for (byte[] event : events) {
             while (!left.isEmpty() && isBefore(left.peek(), event)) {
-                printGap(left.remove());
+                byte[] gap = left.remove();
+                // An import makes the gap of a notice again from the notice.
+                printGap(
+                        gap,
+                        !JsonFields.of(event)
+                                        .text("id", "")
+                                        .equals(JsonFields.of(gap).text("to"))
+                                || !isOfNoticeType(event));
             }
             terminal.print(envelope(event, () -> isNotice(client, name, event)));
             printed++;
@@ -139,13 +146,18 @@ public final class ExportCommand extends StreamCommand {
         if (!events.isEmpty()) {
             cursor = JsonFields.of(events.get(events.size() - 1)).text("cursor");
         }
-        left.forEach(this::printGap);
+        left.forEach(gap -> printGap(gap, true));
     }
 
-    private void printGap(byte[] gap) {
+    private static boolean isOfNoticeType(byte[] event) {
+        return ReservedType.shown(ReservedType.NOTICE)
+                .equals(JsonFields.of(event).text("content_type"));
+    }
+
+    private void printGap(byte[] gap, boolean hasLine) {
         String text = new String(gap, StandardCharsets.UTF_8);
         if (printedGaps.add(text)) {
-            terminal.print(ExportNotes.gap(gap) + "\n");
+            terminal.print(hasLine ? ExportNotes.gap(gap) + "\n" : "");
             terminal.note("events are missing: " + text);
         }
     }

@@ -35,7 +35,7 @@ public final class EventRead {
                     return event;
                 })
                 .compose(event -> ReservedType.isErased(event.type())
-                                || source.stream().erasure().covers(id)
+                                || source.stream().erasure().hides(event)
                         ? erased(source, id)
                         : Future.succeededFuture(event));
     }

@@ -1,6 +1,5 @@
 package dev.tidemark.tier.backup;
 
-import dev.tidemark.event.ReservedType;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveMerge;
 import dev.tidemark.archive.ArchiveRebuild;
@@ -9,6 +8,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -139,7 +139,9 @@ final class SpreadRestore {
             merge.run();
             if (whole.fixed().isCollection()) {
                 // A stream with stripes has no finish.
-                merge.append(ReservedType.endOfCollection(), Math.max(whole.createdMs(), erasure.highest().ms()));
+                merge.append(
+                        ReservedType.endOfCollection(),
+                        Math.max(whole.createdMs(), erasure.highest().ms()));
             }
             return new Restore.Restored(whole.id(), archive.events(), archive.last(), lost, damage);
         }

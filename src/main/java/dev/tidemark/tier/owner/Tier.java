@@ -1,10 +1,10 @@
 package dev.tidemark.tier.owner;
 
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;

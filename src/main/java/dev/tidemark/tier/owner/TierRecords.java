@@ -1,13 +1,10 @@
 package dev.tidemark.tier.owner;
 
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.stream.Stream;
-import dev.tidemark.event.id.StreamName;
-import java.util.NavigableMap;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
@@ -16,10 +13,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +33,8 @@ final class TierRecords {
     private final TierDeletions deletions;
     private final TierList list;
 
-    private final NavigableMap<StreamObjects, Newest> newest = new ConcurrentSkipListMap<>(Comparator.comparing(StreamObjects::folder));
+    private final NavigableMap<StreamObjects, Newest> newest =
+            new ConcurrentSkipListMap<>(Comparator.comparing(StreamObjects::folder));
     /** Deleted streams whose objects wait for their deletion. */
     private final Set<StreamId> beingRemoved = ConcurrentHashMap.newKeySet();
     /** The streams whose local records the log has named as older. */

@@ -1,9 +1,5 @@
 package dev.tidemark.tier.owner;
 
-import java.util.Set;
-import java.util.function.Predicate;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
@@ -11,8 +7,12 @@ import dev.tidemark.tier.ParallelRequests;
 import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -124,7 +124,8 @@ public final class Tombstones {
         for (ObjectStore.Stored object : store.list(ROOT)) {
             Matcher timed = TIMED.matcher(object.name());
             if (timed.matches() && clock.retentionMs() - Long.parseLong(timed.group(1)) >= keptMs) {
-                due.computeIfAbsent(StreamObjects.folderOf(object.name()), folder -> new ArrayList<>()).add(object.name());
+                due.computeIfAbsent(StreamObjects.folderOf(object.name()), folder -> new ArrayList<>())
+                        .add(object.name());
             } else if (object.name().endsWith("/" + NAME)) {
                 untimed.add(object.name());
             }
@@ -144,7 +145,8 @@ public final class Tombstones {
     }
 
     /** @param due the names of old tombstones, by their folders */
-    private void deleteUnlessNeeded(Map<String, List<String>> due, Predicate<StreamObjects> isKnown) throws IOException {
+    private void deleteUnlessNeeded(Map<String, List<String>> due, Predicate<StreamObjects> isKnown)
+            throws IOException {
         Set<String> needed = new HashSet<>();
         for (ObjectStore.Stored object : store.list(StreamObjects.ROOT)) {
             StreamObjects stream = StreamObjects.owning(object.name());

@@ -1,17 +1,16 @@
 package dev.tidemark.tier.sync;
 
-import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.archive.data.Disk;
-import java.util.Comparator;
-import dev.tidemark.event.id.Generation;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.QueueComparison;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -39,6 +38,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -634,7 +634,8 @@ public final class TierSync {
 
     /** True if the listed tier has events of a stream of this name that isn't known to be deleted. */
     public boolean hasUndeleted(StreamName name) {
-        return tier.named(name).stream().anyMatch(stream -> !isPurging(stream) && size(stream, 0).bytes() > 0);
+        return tier.named(name).stream()
+                .anyMatch(stream -> !isPurging(stream) && size(stream, 0).bytes() > 0);
     }
 
     public boolean isPurging(StreamId stream) {
@@ -677,7 +678,7 @@ public final class TierSync {
     public Future<Void> awaitTombstones(StreamName name) {
         boolean isOwed = unburied().stream().anyMatch(stream -> stream.name().equals(name))
                 || !formerStreams(name).isEmpty()
- || (uploadedQueueDeletions < queueDeletions.get()
+                || (uploadedQueueDeletions < queueDeletions.get()
                         && shard.sharedQueue().isPresent());
         return !isOwed
                 ? Future.succeededFuture()
@@ -778,10 +779,17 @@ public final class TierSync {
     /** Buries the streams that this server has deleted while it ran without the tier, and takes them out of the set. */
     private void buryDeleted(Set<StreamObjects> suspects) throws IOException {
         Set<Generation> deletedHere = data.deleted(Disk.REAL)
-                .among(suspects.stream().flatMap(stream -> Stream.ofNullable(stream.generation())).collect(Collectors.toSet()));
-        for (StreamObjects stream : suspects.stream().sorted(Comparator.comparing(StreamObjects::folder)).toList()) {
-            StreamRecord record = deletedHere.contains(stream.generation()) ? StrayCopies.recordIn(store, stream) : null;
-            if (record != null && !shard.has(record.id()) && !record.id().generation().isAdopted()) {
+                .among(suspects.stream()
+                        .flatMap(stream -> Stream.ofNullable(stream.generation()))
+                        .collect(Collectors.toSet()));
+        for (StreamObjects stream : suspects.stream()
+                .sorted(Comparator.comparing(StreamObjects::folder))
+                .toList()) {
+            StreamRecord record =
+                    deletedHere.contains(stream.generation()) ? StrayCopies.recordIn(store, stream) : null;
+            if (record != null
+                    && !shard.has(record.id())
+                    && !record.id().generation().isAdopted()) {
                 unburied.add(record.id());
                 suspects.remove(stream);
             }

@@ -344,7 +344,7 @@ class QueueLimitsTest {
         scene.tend(ROOMY);
         upkeep.completeIndex();
         List<Path> all = QueueOnDisk.rollFiles((isOfIndex ? files.index() : files.entries()).path());
- Path old = all.get(0);
+        Path old = all.get(0);
         ArchiveFiles.flip(all.get(all.size() - 1), RollFileHeader.FIRST_EXCERPT_AT + 12);
 
         for (int step = 0; !upkeep.isSwept(); step++) {

@@ -1,6 +1,5 @@
 package dev.tidemark.tier.backup;
 
-import dev.tidemark.server.OfflineRestore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -23,6 +22,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.SegmentPacker;
@@ -232,9 +232,11 @@ class RestoredTierIT {
             assertThrows(IOException.class, () -> restore.reserveUnusable(root, false));
             // The missing part may have erasures and deletions.
             var unused = source("other", 2).add();
- Path data = dir.resolve("data");
-            IOException refusal = assertThrows(IOException.class, () -> OfflineRestore.run(
-                    store, data, new OfflineRestore.Options(false, false, false), stream -> {}, note -> {}));
+            Path data = dir.resolve("data");
+            IOException refusal = assertThrows(
+                    IOException.class,
+                    () -> OfflineRestore.run(
+                            store, data, new OfflineRestore.Options(false, false, false), stream -> {}, note -> {}));
             assertTrue(refusal.getMessage().contains("--accept-loss"), refusal::getMessage);
             OfflineRestore.mustBeEmpty(data);
         } else {
