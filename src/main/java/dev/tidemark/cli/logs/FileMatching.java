@@ -17,13 +17,17 @@ import org.jspecify.annotations.Nullable;
  * of the log if it was changed since, if it isn't a {@link UnrelatedFile}, and if its name is of the log's kind.
  *
  * <p>The oldest file is the right one, because several files have the same bytes if a program begins each with the same lines. If the file that was being read
- * is gone, a shorter one counts as its copy if it begins alike for half its length or 64 KiB. The newest 1,000 strangers are remembered. Names such as {@code
+ * is gone, a shorter one counts as its copy if it ends with one of the last lines that were read. A log that is rotated by renaming has no copies
+ * among its parts; see {@link LiveTraces}. The newest 1,000 strangers are remembered. Names such as {@code
  * app.2.log} are learnt at the first rotation of lines that were read.
  */
 final class FileMatching {
     static final int STRANGERS_MAX = 1_000;
 
     private static final int PROOF_BYTES = 4 << 10;
+
+    /** Longest time that the copy of a log takes. */
+    private static final long COPY_US_MAX = 60_000_000;
 
     private final Progress progress;
     private final Listing listing;
@@ -168,7 +172,8 @@ final class FileMatching {
             others.add(listing.live());
         }
         for (LogFile other : others) {
-            if (file.end().isIn(other) && other.size() > file.size()) {
+            boolean isLater = other.equals(listing.live()) ? isRenamedPart(file) : isNextPart(other, file);
+            if (!isLater && file.end().isIn(other) && other.size() > file.size()) {
                 file = other;
             }
         }
@@ -186,12 +191,59 @@ final class FileMatching {
             boolean isNewer = file.modifiedUs() > position.modifiedUs();
             boolean isOlder = file.modifiedUs() < position.modifiedUs();
             boolean mayBe = copy == null ? !(isNewer && isBehindLaterPart) : isOlder;
-            if (mayBe && position.isAfterEndOf(file) && (isOlder || !mayBeHalfCopied(file))) {
+            if (mayBe
+                    && position.isAfterEndOf(file)
+                    && (isOlder || !mayBeHalfCopied(file))
+                    && endsAsCopy(file, position)) {
                 copy = file;
             }
             isBehindLaterPart |= isNewer && isOfKnownKind(file);
         }
         return copy;
+    }
+
+    /**
+     * False if a file that begins like the one that was being read, and is shorter, has lines of its own. The state
+     * of an older release has no traces, and trusts the beginning. Otherwise, without evidence, only a large file counts as a copy, which a busy writer has outrun: it was finished at about the time
+     * of the position, and has most of its bytes. In doubt, lines are stored twice rather than lost.
+     */
+    private boolean endsAsCopy(LogFile file, LogPosition position) throws IOException {
+        long laterUs = file.modifiedUs() - position.modifiedUs();
+        long bytes = file.size() - position.start();
+        return switch (progress.traces().endingOf(file, position)) {
+            case SAME -> true;
+            case OTHER -> false;
+            case UNKNOWN ->
+                laterUs < 0
+                        || progress.traces().equals(LiveTraces.NONE)
+                        || (laterUs < COPY_US_MAX
+                                && bytes >= LogFile.HEAD_BYTES
+                                && bytes >= position.offset() - file.size());
+        };
+    }
+
+    /**
+     * True if the log was rotated by renaming since the position was last in its newest file, and a file has a name of
+     * that rotation. Such a file is no copy, whatever its lines are.
+     */
+    private boolean isRenamedPart(LogFile file) {
+        LogFile live = listing.live();
+        long inode = progress.traces().inode();
+        if (live == null || inode == 0 || live.inode() == inode) {
+            return false;
+        }
+        // Before the first rotation, the file that was renamed shows the names. Compressing gives it another inode.
+        String known = progress.rotatedName();
+        return known.isEmpty()
+                ? file instanceof GzipLogFile
+                        || listing.rotated().stream()
+                                .anyMatch(
+                                        other -> other.inode() == inode && LogNames.isAlike(file.name(), other.name()))
+                : LogNames.isAlike(file.name(), known);
+    }
+
+    private boolean isNextPart(LogFile file, LogFile before) {
+        return file.modifiedUs() > before.modifiedUs() && isRenamedPart(file) && isRenamedPart(before);
     }
 
     private static @Nullable LogFile first(List<LogFile> files, LogPosition position, Evidence evidence)
@@ -220,7 +272,7 @@ final class FileMatching {
         }
         List<LogFile> later = new ArrayList<>(LogNames.oldestFirst(parts));
         // Only a single file can be an unfinished copy. Checking each file would inflate compressed ones too early.
-        if (later.size() == 1 && listing.isCopyOfLive(later.get(0))) {
+        if (later.size() == 1 && !isRenamedPart(later.get(0)) && listing.isCopyOfLive(later.get(0))) {
             copy = later.remove(0);
         }
         if (live != null && !live.isEmpty()) {
@@ -267,7 +319,7 @@ final class FileMatching {
     }
 
     private boolean isCopyOfCurrent(LogFile file) throws IOException {
-        return current != null && file.end().isIn(current);
+        return current != null && !isNextPart(file, current) && file.end().isIn(current);
     }
 
     // ---- strangers

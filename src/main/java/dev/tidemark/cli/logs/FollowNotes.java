@@ -186,7 +186,9 @@ final class FollowNotes {
         }
         LogFile found = seen.current();
         if (found != null) {
-            if (found.size() < offset && found.modifiedUs() > progress.current().modifiedUs()) {
+            if (found.size() < offset
+                    && found.modifiedUs() > progress.current().modifiedUs()
+                    && progress.traces().endingOf(found, progress.current()) != LiveTraces.Ending.SAME) {
                 out.accept(found.path()
                         + " begins like the file that was being read, and is shorter, so it is taken for a copy"
                         + " and not read. If it is none, its lines and the unread rest of that file weren't stored");

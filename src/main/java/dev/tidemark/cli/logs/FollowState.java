@@ -40,6 +40,10 @@ public class FollowState implements Closeable {
             return "{\"stream\":" + JsonText.quote(stream) + "," + members(from) + ",\"end\":" + end + ",\"producer\":"
                     + JsonText.quote(producer) + ",\"seq\":" + seq + ",\"since_us\":" + progress.sinceUs()
                     + ",\"rotated_name\":" + JsonText.quote(progress.rotatedName())
+                    + ",\"live_inode\":" + progress.traces().inode() + ",\"lines_from\":"
+                    + progress.traces().from()
+                    + ",\"lines_through\":" + progress.traces().through() + ",\"line_ends\":"
+                    + JsonText.quote(progress.traces().lineEnds())
                     + ",\"current\":{" + members(progress.current()) + "},\"earlier\":"
                     + array(progress.earlier().stream().map(FollowState::members)) + ",\"neighbours\":"
                     + progress.strangers().size() + "}\n"
@@ -73,7 +77,12 @@ public class FollowState implements Closeable {
                                     .flatMap(FollowState::stranger)
                                     .toList(),
                             fields.number("since_us", 0),
-                            fields.text("rotated_name", ""));
+                            fields.text("rotated_name", ""),
+                            new LiveTraces(
+                                    fields.number("live_inode", 0),
+                                    fields.number("lines_from", 0),
+                                    fields.number("lines_through", 0),
+                                    fields.text("line_ends", "")));
             return new SavedRequest(stream, producer, seq, from, end, progress);
         }
     }

@@ -181,6 +181,9 @@ final class GrowingFile {
     private @Nullable LogLines read(FileMatching seen, Source source, Limit limit) throws IOException {
         LogFile file = source.file();
         LogLines read = LogLines.read(file, source.position(), limit, begunLine(seen, file, source.position()));
+        // Take the traces before the checks below, which notice a truncation meanwhile.
+        boolean mayGrow = source.index() == CURRENT && !(file instanceof GzipLogFile);
+        LiveTraces traces = mayGrow ? LiveTraces.linesOf(file, read.to().offset()) : LiveTraces.NONE;
         FileMatching after = matchFiles();
         Source still = source(after);
         boolean agrees =
@@ -195,7 +198,7 @@ final class GrowingFile {
         notes.content(read);
         notes.reading(file, after.listing(), source.position());
         if (source.index() == CURRENT) {
-            progress = progress.at(read.to().in(file));
+            progress = progress.at(read.to().in(file)).with(progress.traces().withLinesOf(traces));
             waitingSinceNs = limit.unended() ? waitingSinceNs : Long.MAX_VALUE;
         } else {
             List<LogPosition> earlier = new ArrayList<>(progress.earlier());
@@ -242,7 +245,8 @@ final class GrowingFile {
                 .orElse(live == null ? 0 : Long.MAX_VALUE);
         long sinceUs = live == null ? newestUs : Math.min(newestUs, live.modifiedUs());
         LogPosition position = LogPosition.beginning(live == null ? 0 : live.inode(), sinceUs, TextEncoding.UTF_8);
-        Progress first = new Progress(position, List.of(), List.of(), sinceUs, "");
+        Progress first = new Progress(
+                position, List.of(), List.of(), sinceUs, "", live == null ? LiveTraces.NONE : LiveTraces.NONE.in(live));
         if (live != null) {
             var unused = live.channel(); // A log that can't be read at the start is an error.
         }
@@ -269,7 +273,8 @@ final class GrowingFile {
                 earlier(seen),
                 strangers,
                 progress.sinceUs(),
-                found == null || found.equals(live) ? progress.rotatedName() : found.name());
+                found == null || found.equals(live) ? progress.rotatedName() : found.name(),
+                found != null && found.equals(live) ? progress.traces().in(found) : progress.traces());
     }
 
     /** The earlier positions whose files still exist. */
@@ -315,7 +320,13 @@ final class GrowingFile {
         LogFile copy = after.copy();
         sinceUs = copy == null ? sinceUs : Math.min(sinceUs, copy.modifiedUs());
         LogPosition beginning = LogPosition.beginning(next.inode(), next.modifiedUs(), position.encoding());
-        progress = new Progress(beginning, earlier, progress.strangers(), sinceUs, progress.rotatedName());
+        progress = new Progress(
+                beginning,
+                earlier,
+                progress.strangers(),
+                sinceUs,
+                progress.rotatedName(),
+                progress.traces().withLinesOf(LiveTraces.NONE));
         open = next;
         waitingSinceNs = Long.MAX_VALUE;
         return true;

@@ -16,7 +16,8 @@ record Progress(
         List<LogPosition> earlier,
         List<UnrelatedFile> strangers,
         long sinceUs,
-        String rotatedName) {
+        String rotatedName,
+        LiveTraces traces) {
     /**
      * A file that isn't to be read.
      *
@@ -32,14 +33,18 @@ record Progress(
 
     /** The progress of a state file that has only a position. */
     static Progress of(LogPosition position) {
-        return new Progress(position, List.of(), List.of(), position.modifiedUs() + 1, "");
+        return new Progress(position, List.of(), List.of(), position.modifiedUs() + 1, "", LiveTraces.NONE);
     }
 
     Progress at(LogPosition position) {
-        return new Progress(position, earlier, strangers, sinceUs, rotatedName);
+        return new Progress(position, earlier, strangers, sinceUs, rotatedName, traces);
     }
 
     Progress with(List<LogPosition> positions, List<UnrelatedFile> others) {
-        return new Progress(current, positions, others, sinceUs, rotatedName);
+        return new Progress(current, positions, others, sinceUs, rotatedName, traces);
+    }
+
+    Progress with(LiveTraces others) {
+        return new Progress(current, earlier, strangers, sinceUs, rotatedName, others);
     }
 }

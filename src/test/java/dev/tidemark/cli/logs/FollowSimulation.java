@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 /**
  * The real follower on a {@link RotatedLog} with neighbours. The follower is killed between steps, and before or after a request is stored.
  * Writer and rotation also go on in the middle of the follower's steps, before, within and after each listing. The server stores a number of a
- * producer once. At the end no line is there twice, none is foreign, and all that a file has are there in their order,
- * unless a warning has named a file that is hardly longer than its banner.
+ * producer once. At the end no line is there twice, none is foreign, and all that a file has are there in their order.
  */
 final class FollowSimulation implements Simulation {
     private static final List<String> NEIGHBOURS = List.of("app-900.log", "app.log.err", "app.log.900");
@@ -38,9 +37,6 @@ final class FollowSimulation implements Simulation {
     private final List<String> trace = new ArrayList<>();
     private final List<String> stored = new ArrayList<>();
     private final Set<String> requests = new HashSet<>();
-
-    /** Lines of files that nothing tells from a copy, and of which the follower has warned. */
-    private final Set<String> toldAsSkipped = new HashSet<>();
 
     private RotatedLog log;
     private Path followed;
@@ -179,18 +175,6 @@ final class FollowSimulation implements Simulation {
 
     private void told(String note) {
         trace.add(note.replaceAll("/\\S*/", ""));
-        int end = note.indexOf(" begins like the file that was being read");
-        if (end > 0) {
-            try {
-                String text = Files.readString(Path.of(note.substring(0, end)), StandardCharsets.ISO_8859_1);
-                // A place has checksums of 32 and of 64 bytes, and the first 32 are the banner's.
-                if (text.startsWith(RotatedLog.BANNER) && text.length() < 64) {
-                    toldAsSkipped.addAll(text.lines().toList());
-                }
-            } catch (IOException e) {
-                trace.add("the skipped file is gone");
-            }
-        }
     }
 
     private void kill() throws IOException {
@@ -231,7 +215,6 @@ final class FollowSimulation implements Simulation {
         }
         List<Integer> missing = log.held();
         missing.removeAll(numbers);
-        missing.removeIf(number -> toldAsSkipped.contains(RotatedLog.line(number)));
         assertEquals(List.of(), missing, "missing");
         assertEquals(numbers.stream().sorted().toList(), numbers, "out of order");
         assertEquals(

@@ -30,7 +30,7 @@ class FollowSimulationTest {
 
     /** In this seed the file that was being read is deleted, and the oldest one that is left has a banner and a short line. */
     @Test
-    void aFileThatNothingTellsFromACopyIsNamed() {
+    void aShortFileThatBeginsLikeADeletedOneIsRead() {
         assertDoesNotThrow(() -> new FollowSimulation(dir, 27_010_104_325L).run(Simulation.STEPS));
     }
 }

@@ -22,7 +22,13 @@ class FollowStateTest {
             7,
             FROM,
             30,
-            new Progress(TO, List.of(FROM, TO), List.of(new Progress.UnrelatedFile(-8, TO)), 9, "a\".1"));
+            new Progress(
+                    TO,
+                    List.of(FROM, TO),
+                    List.of(new Progress.UnrelatedFile(-8, TO)),
+                    9,
+                    "a\".1",
+                    new LiveTraces(7, 1, 9, "00abcd")));
 
     @TempDir
     Path dir;

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Rotation in all the ways that log files know. Each write is a second after the one before. */
 class GrowingFileTest {
@@ -150,16 +152,38 @@ class GrowingFileTest {
         assertEquals("banner-of-the-program mid banner-of-the-program end", rest());
     }
 
-    @Test
-    void aNewerShortFileThatIsTakenForACopyIsNamed() throws IOException {
-        write(log, "banner-of-the-program\nold1\nold2\n");
-        assertEquals("banner-of-the-program old1 old2", rest());
+    @ParameterizedTest
+    @CsvSource({"1, 2", "1, 500", "40, 2", "4000, 2", "4000, 30000"})
+    void aLaterFileThatBeginsLikeADeletedOneIsRead(int bannerLines, int oldLines) throws IOException {
+        String banner = "banner-of-the-program\n".repeat(bannerLines);
+        write(log, banner + "old1\n".repeat(oldLines));
+        open(null);
+        while (file.next(100_000, 1 << 20, nowNs) != null) {
+            // reads on
+        }
         Files.delete(log);
-        write(dir.resolve("app.log.1"), "banner-of-the-program\nmid\n");
+        write(dir.resolve("app.log.1"), banner + "mid\n");
         write(log, "end\n");
         openAgain();
-        assertEquals("end", rest());
-        assertSaid("app.log.1 begins like the file that was being read");
+        assertEquals(banner.replace('\n', ' ') + "mid end", rest());
+    }
+
+    /** The log gets the same lines each day, and is rotated twice while nobody reads. */
+    @ParameterizedTest
+    @CsvSource({"a b, a b c", "a, a b", "a b, a b", "a b c, a"})
+    void aRenamedFileIsNoCopyThoughAnotherBeginsWithItsLines(String second, String third) throws IOException {
+        for (List<String> names : List.of(List.of(".2", ".1"), List.of("-20261223", "-20261224"))) {
+            log = Files.createDirectory(dir.resolve(names.get(0))).resolve("app.log");
+            write(log, "a\nb\n");
+            open(null);
+            assertEquals("a b", rest());
+            Files.move(log, Path.of(log + names.get(0)));
+            write(Path.of(log + names.get(1)), second.replace(' ', '\n') + "\n");
+            write(log, third.replace(' ', '\n') + "\n");
+            openAgain();
+            assertEquals(second + " " + third, rest());
+            assertEquals("", rest());
+        }
     }
 
     @Test
