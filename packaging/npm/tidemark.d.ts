@@ -56,7 +56,7 @@ export interface Problem {
   stream?: string;
   /** After a failed condition: the stream's end. */
   cursor?: string;
-  /** From `read` without `onGap`: the missing events. */
+  /** From `read` or `follow` without `onGap`: the missing events. */
   gap?: Omit<Gap, 'earliest'>;
   /** With `awaitHandler`: the failure of the handler. */
   cause?: unknown;
@@ -179,7 +179,7 @@ export interface FollowOptions extends ReadOptions {
   onFinish?: (reason: string) => unknown;
   /** By default a WebSocket, or Server-Sent Events where WebSockets are blocked. */
   transport?: 'websocket' | 'sse';
-  /** Told when events are missing. By default, a warning in the console. */
+  /** Told when events are missing. Without it, the subscription ends there, with a problem of the kind `gap`. */
   onGap?: (gap: Gap) => void;
   /** With `filter` and `tail`: told before the first event. By default, a warning in the console if the search has stopped early. */
   onSearched?: (search: Search) => void;

@@ -7,7 +7,7 @@ const url = '/tm';
 function Orders() {
   const [events, setEvents] = useState([]);
   useEffect(() => {
-    const subscription = follow('orders', event => setEvents(earlier => [...earlier, event]), { url, tail: 10, wait: true });
+    const subscription = follow('orders', event => setEvents(earlier => [...earlier, event]), { url, tail: 10, wait: true, onGap: console.warn });
     return () => subscription.close();
   }, []);
   return (

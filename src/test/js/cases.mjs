@@ -689,6 +689,26 @@ export async function aReadPassesNothingInSilence({ listStreams, read }, stream,
   same(kindOf(await failureOf(answering({ streams: [], complete: false }, () => all(listStreams({ ...direct, deadlineMs: 0 }))))), 'unavailable');
 }
 
+export async function aFollowerEndsAtAGapUnlessItTakesGaps({ append, eraseBefore, follow, followMany }, stream, { direct }) {
+  const { cursor } = await append(stream, 0, direct);
+  await append(stream, 1, direct);
+  const { first } = await append(stream, 2, { ...direct, finish: 'done' });
+  await eraseBefore(stream, first, direct);
+  const many = followMany(direct);
+  const add = (name, onEvent, { url, ...options }) => many.add(name, onEvent, options);
+  for (const [start, options] of [[follow, {}], [follow, { transport: 'sse', awaitHandler: true }], [add, {}]]) {
+    const got = [];
+    const follower = watch(start, stream, event => got.push(event.data), { url: direct.url, ...options, after: cursor });
+    const problem = await follower.reaches('ended');
+    same([kindOf(problem), problem.gap.reason, got, follower.subscription.cursor], ['gap', 'expired', [], cursor]);
+  }
+  many.close();
+  const got = [];
+  const onGap = gap => got.push(gap.reason);
+  await watch(follow, stream, event => got.push(event.data), { ...direct, after: cursor, onGap }).reaches('ended');
+  same(got, ['expired', 2]);
+}
+
 export async function aWaitEndsAtItsLimit({ append, follow }, stream, { direct }) {
   for (const transport of [undefined, 'sse']) {
     const problem = await watch(follow, stream, () => {}, { ...direct, transport, waitMs: 100, token: async () => 'any' }).reaches('ended');

@@ -41,7 +41,7 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
   const name = `${stream}`.normalize();
   const { tail, filter, url, view, transport, awaitHandler, waitMs, wait = waitMs !== undefined } = options;
   checkTimeLimit('waitMs', waitMs, 0);
-  const onGap = options.onGap ?? (gap => console.warn(`events of '${stream}' are missing`, gap));
+  const { onGap } = options;
   const onSearched = options.onSearched ?? (search => search.next && console.warn(`older events of '${stream}' weren't searched`, search));
   const onState = options.onState ?? ((state, problem) => {
     if (state === 'ended' && problem?.type !== FINISHED) console.error(`following '${stream}' ended: ${problem?.detail ?? problem?.title}`, problem);
@@ -278,6 +278,10 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
   function deliver(message) {
     /** @type {string} */
     const type = message.type ?? 'event';
+    if (type === 'gap' && !onGap) {
+      // The cursor stays before the gap, so a follower that resumes there meets it again.
+      return end({ ...problemOf('gap', `events of '${stream}' are missing (${message.reason}); the option 'onGap' follows on`), gap: message });
+    }
     const handler = { event: onEvent, gap: onGap, finished: () => given?.onFinish?.(message.reason) }[type];
     const state = /** @type {const} */ ({ hello: 'open', caught_up: 'live', fell_behind: 'open' })[type];
     const move = () => { subscription.cursor = message.cursor ?? subscription.cursor; };

@@ -77,6 +77,7 @@ class JavaScriptIT {
             "aWriterNoticesThatItsStreamIsGone",
             "streamsAreReadListedAndDeleted",
             "aReadPassesNothingInSilence",
+            "aFollowerEndsAtAGapUnlessItTakesGaps",
             "aWaitEndsAtItsLimit",
             "aRefusedTokenIsRenewedOnce",
             "sharedRequestsStoreOnceWhateverBefallsThem",
