@@ -44,6 +44,11 @@ public interface GroupStream {
         return 0;
     }
 
+    /** False if neither retention nor an erasure or a fault can have removed an event. Needs no read. */
+    default boolean mayLackEvents() {
+        return true;
+    }
+
     /** Reads downwards from the current end. */
     Future<Reads.Scan> newestFirst();
 

@@ -105,8 +105,21 @@ public final class LocalGroupStream implements GroupStream {
 
     @Override
     public Future<Reads.Glance> readWithoutWaking(Position after) {
-        return reads.glance(stream.name(), after, wasOpen)
+        // A range from zero has no gap for expired events. Only an adopted stream can have an event just above zero.
+        boolean isStart = after.equals(Position.ZERO);
+        if (isStart && id().generation().isAdopted() && mayLackEvents()) {
+            return GroupStream.super.readWithoutWaking(after);
+        }
+        return reads.glance(stream.name(), isStart && mayLackEvents() ? after.next() : after, wasOpen)
                 .onSuccess(seen -> wasOpen |= stream.snapshot().isOpen());
+    }
+
+    @Override
+    public boolean mayLackEvents() {
+        return stream.settings().prunesArchive()
+                || !stream.erasure().isEmpty()
+                || stream.membership() != null
+                || !stream.snapshot().losses().all().isEmpty();
     }
 
     @Override

@@ -461,6 +461,10 @@ public final class Shard {
                 options.keeperLimits().idleMs(),
                 "unused groups stay in memory",
                 () -> work.onWorker(groups::unloadIdle));
+        work.every(
+                ShardGroups.LOSS_CHECK_MS,
+                "health may lack the losses of groups",
+                () -> work.onWorker(groups::findLosses));
         // With several shards, serve() begins the collections, once it has wired their appends.
         if (options.shards() == 1) {
             collections.begin(interim().isPresent());

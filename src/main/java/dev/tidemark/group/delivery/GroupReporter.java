@@ -67,10 +67,11 @@ final class GroupReporter {
     /**
      * The first event after a group's position.
      *
+     * @param after the position from which the event was searched
      * @param next null if the stream can't be read
      * @param idleOrdinal the ordinal of an idle stream's newest event; -1 if the stream is awake or it is unknown
      */
-    record Ahead(Pages.@Nullable First next, long idleOrdinal) {}
+    record Ahead(Position after, Pages.@Nullable First next, long idleOrdinal) {}
 
     /** Reads the first event after a position. With {@code quiet}, an idle stream stays idle. Never fails. */
     Future<Ahead> ahead(Position skippedThrough, boolean quiet) {
@@ -79,8 +80,8 @@ final class GroupReporter {
                         ? source.readWithoutWaking(skippedThrough)
                         : source.above(skippedThrough).map(scan -> new Reads.Glance(scan, -1)))
                 .compose(glance -> Pages.first(source, Future.succeededFuture(glance.scan()))
-                        .map(next -> new Ahead(next, glance.lastOrdinal())))
-                .otherwise(new Ahead(null, -1));
+                        .map(next -> new Ahead(skippedThrough, next, glance.lastOrdinal())))
+                .otherwise(new Ahead(skippedThrough, null, -1));
     }
 
     /** The next event that a take could get; null if there is none. */
@@ -88,6 +89,16 @@ final class GroupReporter {
         return ahead.next == null || Objects.equals(ahead.next.id(), journaled.source.finish())
                 ? null
                 : ahead.next.id();
+    }
+
+    /** The events that are gone before the next one, and that no take has counted yet. */
+    private long missed(Ahead ahead) {
+        // A take may have passed the gap during the read.
+        if (ahead.next == null || group.position.isAfter(ahead.after) || !journaled.has(group)) {
+            return 0;
+        }
+        long ordinal = ahead.after.equals(group.position) ? group.ordinal : -1;
+        return MissedEvents.before(ahead.next, ordinal, ahead.idleOrdinal, group, journaled.source);
     }
 
     /** Updates the group's warning in the health check, while takes come but no client asks for the status. */
@@ -140,6 +151,9 @@ final class GroupReporter {
         Position next = nextId(ahead);
         KeyQueues.Backlog queue = BlockageWarnings.blockingQueue(group);
         updateHealth(next);
+        if (missed(ahead) > 0) {
+            PendingActions.warnOfLoss(journaled, group);
+        }
         return (next == null ? Future.succeededFuture(0L) : ages.firstDueMs(next))
                 .compose(dueMs -> KeyTexts.of(
                                 journaled,
@@ -162,6 +176,7 @@ final class GroupReporter {
         long lastOrdinal = Math.max(ahead.idleOrdinal, journaled.source.lastOrdinal());
         Position finish = journaled.source.finish();
         Position id = nextId(ahead);
+        long missed = missed(ahead);
         Long behind = null;
         Long behindMs = null;
         if (next != null && lastOrdinal >= 0) {
@@ -181,13 +196,13 @@ final class GroupReporter {
                 group.dead.size(),
                 group.pending.isEmpty() ? Position.ZERO : group.pending.firstKey(),
                 group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey(),
-                group.tally,
+                group.tally.plus(missed, 0, 0, missed),
                 behind,
                 behindMs,
                 behind == null ? null : lastOrdinal - behind,
                 group.consumers.size() - (group.consumers.containsKey(Release.NOBODY) ? 1 : 0),
                 withConsumers ? consumers() : List.of(),
-                trouble(ahead, keys),
+                trouble(ahead, missed, keys),
                 ages.oldestPendingMs(),
                 waiting(withConsumers),
                 scheduled(withConsumers));
@@ -244,12 +259,16 @@ final class GroupReporter {
     }
 
     /** Explains why takes deliver nothing new, or what else needs an operator; empty if nothing is wrong. */
-    private String trouble(Ahead ahead, Map<Position, String> keys) {
+    private String trouble(Ahead ahead, long missed, Map<Position, String> keys) {
         Pages.First next = ahead.next;
         Position id = nextId(ahead);
+        String loss = missed == 0
+                ? ""
+                : (missed == 1 ? "events" : missed + " events")
+                        + " were gone before the group got them; the next take reports the gap";
         if (group.settings.paused()) {
             return BlockageWarnings.join(
-                    "the group is paused; set paused=false to go on", EarlyRemoval.of(journaled, group, id));
+                    "the group is paused; set paused=false to go on", loss, EarlyRemoval.of(journaled, group, id));
         }
         if (next == null) {
             return "the stream can't be read now";
@@ -262,6 +281,7 @@ final class GroupReporter {
         return atGap && group.settings.stopsAtGap()
                 ? "events are missing, and on_gap is stop; move the group to go on"
                 : BlockageWarnings.join(
+                        loss,
                         BlockageWarnings.wrongPath(group),
                         BlockageWarnings.of(journaled, group, id != null, keys),
                         BlockageWarnings.postponedTurn(journaled, group, id != null),

@@ -282,6 +282,10 @@ final class PendingActions {
     }
 
     void warnOfLoss() {
+        warnOfLoss(journaled, group);
+    }
+
+    static void warnOfLoss(JournaledGroups journaled, Group group) {
         journaled
                 .ports
                 .warnings()

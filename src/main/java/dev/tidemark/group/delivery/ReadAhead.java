@@ -20,6 +20,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -312,7 +313,8 @@ final class ReadAhead {
                 && unplacedGaps.element().to().isAfter(through)
                 && !unplacedGaps.element().to().isAfter(page.cursor().position())) {
             Gap gap = unplacedGaps.remove();
-            addGap(gap, gap.events(), gap.to());
+            long last = unplacedGaps.isEmpty() ? MissedEvents.ordinalAtEnd(gap, source) : -1;
+            addGap(gap, gap.events() == 0 && ordinal >= 0 && last >= 0 ? last - ordinal : gap.events(), gap.to(), last);
         }
     }
 
@@ -333,7 +335,7 @@ final class ReadAhead {
                     && source.lastOrdinal() >= 0
                     && (unplacedGaps.isEmpty() || !unplacedGaps.element().from().isBefore(next.first()));
             long count = countable ? next.chunk().ordinal(next.from()) - ordinal - 1 : gap.events();
-            addGap(gap, count, Position.min(gap.to(), below));
+            addGap(gap, count, Position.min(gap.to(), below), -1);
         }
     }
 
@@ -342,8 +344,9 @@ final class ReadAhead {
      *
      * @param count number of missing events; 0 if it isn't known
      * @param end the position to which the gap should move the group
+     * @param ordinalAtEnd the ordinal at {@code end}; -1 if it isn't known
      */
-    private void addGap(Gap gap, long count, Position end) {
+    private void addGap(Gap gap, long count, Position end, long ordinalAtEnd) {
         // Gaps may overlap. If this one is (3, 9] and an unplaced one is (5, 7], the position moves only to 5. A take
         // may end after this item, and a new scan from 9 would never report the second gap. The position never falls.
         Position newPosition =
@@ -352,7 +355,7 @@ final class ReadAhead {
         // Forget the gaps that are passed now. Remember this one if the position stays inside it.
         knownGaps.removeIf(passed -> !passed.to().isAfter(newPosition));
         knownGaps.addAll(KnownGap.above(newPosition, List.of(gap)));
-        ordinal = -1;
+        ordinal = ordinalAtEnd;
         // A gap of unknown size counts as one missed event.
         enqueue(new Item(null, gap, Math.max(1, count), through, ordinal));
     }
@@ -576,6 +579,21 @@ final class ReadAhead {
      * @param stopsAtGap true to end before the first gap
      */
     Passed take(int eventsMax, long bytesMax, boolean stopsAtGap) {
+        return take(eventsMax, bytesMax, stopsAtGap, item -> true);
+    }
+
+    /**
+     * Like {@link #take(int, long, boolean)}, but removes either events or gaps, whichever come first.
+     *
+     * @param hasEvents true if the response has events already
+     */
+    Passed takeOneKind(int eventsMax, long bytesMax, boolean stopsAtGap, boolean hasEvents) {
+        boolean takesEvents = hasEvents
+                || items.stream().filter(item -> !item.isSkipped()).limit(1).anyMatch(item -> item.events != null);
+        return take(eventsMax, bytesMax, stopsAtGap, item -> (item.events != null) == takesEvents);
+    }
+
+    private Passed take(int eventsMax, long bytesMax, boolean stopsAtGap, Predicate<Item> fits) {
         Passed passed = new Passed();
         // The fields "events" and "bytes" fall with each removed event. The take is full once one of them has fallen to
         // its value here: with 50 buffered events and an eventsMax of 20, at 30 events.
@@ -589,6 +607,9 @@ final class ReadAhead {
             boolean full = events <= eventsEnd || (bytes <= bytesEnd && !passed.events.isEmpty());
             // Skipped items are removed even if the take is full, so that the position moves past them.
             if (!item.isSkipped() && (full || (item.gap != null && stopsAtGap))) {
+                break;
+            }
+            if (!item.isSkipped() && !fits.test(item)) {
                 break;
             }
             items.remove();

@@ -57,6 +57,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardGroups implements Groups {
 
+    /** Pause between two calls of {@link #findLosses}. */
+    public static final long LOSS_CHECK_MS = 3_000;
+
+    /** Most streams that one such call looks at, and most whose groups it reads. */
+    private static final int LOSS_CHECK_STREAMS = 5_000;
+
+    private static final int LOSS_CHECK_READS = 50;
+
     private final GroupStore store;
 
     /** The services of each event loop. A hash of a stream's name selects the loop that owns its groups. */
@@ -79,6 +87,9 @@ public final class ShardGroups implements Groups {
     public final UnloadedGroups unloaded;
 
     private volatile boolean stopped;
+
+    /** The index of the stream at which the next {@link #findLosses} begins. */
+    private int nextToCheck;
 
     /**
      * @param preloads a set that all shards of the process share. Through it, a call can have the groups of all shards
@@ -154,6 +165,24 @@ public final class ShardGroups implements Groups {
                 }
             }
         });
+    }
+
+    /**
+     * Reads the status of some groups, so that health warns of a lost backlog although no worker runs, and nobody asks.
+     * A stream whose groups have a last status hasn't changed since. Calls must not overlap.
+     */
+    public void findLosses() {
+        List<StreamName> all = store.withJournals();
+        int reads = 0;
+        for (int i = Math.min(all.size(), LOSS_CHECK_STREAMS); i > 0 && reads < LOSS_CHECK_READS; i--) {
+            nextToCheck %= all.size();
+            StreamName stream = all.get(nextToCheck++);
+            GroupStream source = unloaded.of(stream) == null ? store.source(stream) : null;
+            if (source != null && source.mayLackEvents()) {
+                reads++;
+                var unused = measure(stream);
+            }
+        }
     }
 
     /** Ends all running calls, and refuses new ones. */
