@@ -15,6 +15,8 @@ import java.util.List;
  *     the first
  * @param waitsOn true to keep waiting for {@code waitMs} even if the group is done with a finished stream, for a client
  *     whose protocol can't report that
+ * @param gapsAlone true if a response must have either events or gaps, for a client whose protocol reports a gap as an
+ *     error. An owner of release 0.7.0 ignores that
  */
 public record Take(
         String consumer,
@@ -24,7 +26,8 @@ public record Take(
         List<Position> ack,
         Mode mode,
         long ticket,
-        boolean waitsOn) {
+        boolean waitsOn,
+        boolean gapsAlone) {
 
     /** The way in which a consumer works. */
     public enum Mode {
@@ -39,7 +42,7 @@ public record Take(
     }
 
     public Take(String consumer, int max, long bytesMax, long waitMs, List<Position> ack, Mode mode, long ticket) {
-        this(consumer, max, bytesMax, waitMs, ack, mode, ticket, false);
+        this(consumer, max, bytesMax, waitMs, ack, mode, ticket, false, false);
     }
 
     /** @throws dev.tidemark.event.id.Problem bad request naming the parameter */
@@ -53,6 +56,8 @@ public record Take(
 
     /** Returns this take without its acknowledgements, for use after they were applied. */
     public Take withoutAck() {
-        return ack.isEmpty() ? this : new Take(consumer, max, bytesMax, waitMs, List.of(), mode, ticket, waitsOn);
+        return ack.isEmpty()
+                ? this
+                : new Take(consumer, max, bytesMax, waitMs, List.of(), mode, ticket, waitsOn, gapsAlone);
     }
 }

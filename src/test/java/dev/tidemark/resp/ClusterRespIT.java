@@ -55,14 +55,7 @@ class ClusterRespIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.of(dir, 2)
-                .with(Map.of(
-                        "TIDEMARK_RESP_WRITE",
-                        "true",
-                        "TIDEMARK_RESP_EXPIRE",
-                        "apply",
-                        "TIDEMARK_RESP_ERASED",
-                        "skip"));
+        cluster = LocalCluster.of(dir, 2).with(Map.of("TIDEMARK_RESP_WRITE", "true", "TIDEMARK_RESP_EXPIRE", "apply"));
         for (String name : List.of("first", "second")) {
             int port = TestJvms.freePort();
             PORTS.add(port);

@@ -166,7 +166,7 @@ class RespEdgeIT {
                 new RespOptions(
                         "127.0.0.1",
                         port,
-                        new CommandOptions(entriesMax, onGap, CommandOptions.OnExpire.REFUSE, false, false),
+                        new CommandOptions(entriesMax, onGap, CommandOptions.OnExpire.REFUSE, false),
                         null,
                         20_000,
                         1_000));

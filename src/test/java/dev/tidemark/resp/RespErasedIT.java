@@ -10,13 +10,13 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.process.RedisBinary;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
-import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
+import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,8 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** With {@code resp.erased: skip}, an erased event is to Redis clients what a deleted entry is in Redis 7.0. */
+/** An erased event is to Redis clients what a deleted entry is in Redis 7.0. */
 @Timeout(Waiting.TEST_DEADLINE_S)
 class RespErasedIT {
     private static final int PORT = TestJvms.freePort();
@@ -39,7 +41,6 @@ class RespErasedIT {
     static final RunningServer SERVER = new RunningServer(Map.of(
             "TIDEMARK_RESP_PORT", Integer.toString(PORT),
             "TIDEMARK_RESP_WRITE", "true",
-            "TIDEMARK_RESP_ERASED", "skip",
             "TIDEMARK_RESP_XDEL", "ignore"));
 
     @TempDir
@@ -218,26 +219,63 @@ class RespErasedIT {
         assertEquals(ids.subList(0, 3), ids(ours.line("XRANGE kept - +")));
     }
 
-    @Test
-    void byDefaultAnErasedEventIsAnEntryWithTheTypeOfBlanks() throws IOException {
-        int port = TestJvms.freePort();
-        try (ServerProcess server =
-                        ServerProcess.start(dir.resolve("data"), Map.of(), "--resp-port", "" + port, "--resp-write");
-                RespSocket client = new RespSocket(port)) {
-            String id = ids(client.line("XADD orders * n 1")).get(0);
-            client.line("XGROUP CREATE orders g 0");
-            client.line("XREADGROUP GROUP g a STREAMS orders >");
-            erase(server.api(), "orders", id);
-            String blank =
-                    RespSocket.request("data", "{\"erased\":true}", "type", "application/vnd.tidemark.erased+json");
-            for (String read : List.of(
-                    "XRANGE orders - +",
-                    "XREAD STREAMS orders 0",
-                    "XREADGROUP GROUP g a STREAMS orders 0",
-                    "XAUTOCLAIM orders g b 0 0")) {
-                assertTrue(client.line(read).contains(blank), read);
-            }
-            assertEquals(":1\r\n", client.line("XLEN orders"));
+    /** Gives a stream and its group {@code g} two entries, a gap, and a third entry. Returns the entries' ids. */
+    private List<String> addAroundAGap(String stream) throws IOException {
+        List<String> ids = addToBoth(stream, 2, "before");
+        assertEquals("+OK\r\n", ours.line("XGROUP CREATE " + stream + " g 0"));
+        Api api = SERVER.api();
+        HttpRequest.Builder gap = api.request(Api.stream(stream) + "/gap");
+        assertEquals(
+                204, api.send(gap.POST(HttpRequest.BodyPublishers.noBody())).status());
+        ids.addAll(addToBoth(stream, 1, "after"));
+        return ids;
+    }
+
+    private void assertGap(String line) throws IOException {
+        // Another connection, as from a pool.
+        try (RespSocket other = new RespSocket(PORT)) {
+            String reply = other.line(line);
+            assertTrue(reply.startsWith("-GAP "), reply);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"COUNT 10", "NOACK", "BLOCK 0", "CLAIM 60000"})
+    void aGroupsReplyEndsBeforeAGapWhichIsReportedOnce(String option) throws IOException {
+        String stream = "gap-" + option.split(" ", -1)[0];
+        List<String> ids = addAroundAGap(stream);
+        String read = "XREADGROUP GROUP g c " + option + " STREAMS " + stream + " >";
+        assertEquals(ids.subList(0, 2), ids(ours.line(read)));
+        assertGap(read);
+        assertEquals(ids.subList(2, 3), ids(ours.line(read)));
+    }
+
+    @Test
+    void aGroupLearnsThatItsUnreadEntriesWereErased() throws IOException {
+        addToBoth("unread", 3, "v");
+        ours.line("XGROUP CREATE unread g 0");
+        Api api = SERVER.api();
+        api.send(api.request(Api.stream("unread") + "/events?to=2999-01-01").DELETE());
+        assertGap("XREADGROUP GROUP g c STREAMS unread >");
+        assertEquals("*-1\r\n", ours.line("XREADGROUP GROUP g c STREAMS unread >"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "NOACK "})
+    void aGapOfOneKeyLosesNoEntryOfAnother(String noAck) throws IOException {
+        String whole = "whole" + noAck.strip();
+        String holed = "holed" + noAck.strip();
+        List<String> wanted = addAroundAGap(holed);
+        ours.line("XGROUP CREATE " + whole + " g 0 MKSTREAM");
+        String read = "XREADGROUP GROUP g c " + noAck + "STREAMS " + whole + " " + holed + " > >";
+        List<String> got = new ArrayList<>(ids(ours.line(read)));
+        wanted.addAll(addToBoth(whole, 2, "v"));
+        int gaps = 0;
+        for (String reply = ours.line(read); !reply.equals("*-1\r\n"); reply = ours.line(read)) {
+            gaps += reply.startsWith("-GAP ") ? 1 : 0;
+            got.addAll(reply.startsWith("-") ? List.of() : ids(reply));
+        }
+        assertEquals(1, gaps);
+        assertEquals(wanted.stream().sorted().toList(), got.stream().sorted().toList());
     }
 }

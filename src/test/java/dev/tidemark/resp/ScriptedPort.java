@@ -124,8 +124,7 @@ final class ScriptedPort {
                 new RespOptions(
                         "127.0.0.1",
                         port,
-                        new CommandOptions(
-                                100, CommandOptions.OnGap.ERROR, CommandOptions.OnExpire.REFUSE, false, false),
+                        new CommandOptions(100, CommandOptions.OnGap.ERROR, CommandOptions.OnExpire.REFUSE, false),
                         null,
                         20_000,
                         CLOSE_MS));

@@ -106,7 +106,7 @@ class RedisSuiteIT {
                         "127.0.0.1",
                         port,
                         new CommandOptions(
-                                100_000, CommandOptions.OnGap.CONTINUE, CommandOptions.OnExpire.REFUSE, false, false),
+                                100_000, CommandOptions.OnGap.CONTINUE, CommandOptions.OnExpire.REFUSE, false),
                         null,
                         20_000,
                         1_000));

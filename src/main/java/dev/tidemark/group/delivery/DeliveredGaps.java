@@ -14,8 +14,8 @@ final class DeliveredGaps {
     private static final int TAKES_MAX = 8;
 
     /**
-     * Maximum number of responses with gaps for one ticket, after which a withdrawal brings no gaps back. The Redis
-     * port skips gaps, and then takes again with the same ticket. That looks like a repeated take, so without this
+     * Maximum number of responses with gaps for one ticket, after which a withdrawal brings no gaps back. With {@code
+     * resp.on_gap: continue}, the Redis port skips gaps, and then takes again with the same ticket. That looks like a repeated take, so without this
      * limit the port would get the same gap for ever.
      */
     private static final int TIMES_MAX = 3;

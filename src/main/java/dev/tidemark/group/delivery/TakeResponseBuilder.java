@@ -98,8 +98,10 @@ final class TakeResponseBuilder {
      * position also moves past events that the group's filter rejects, even if {@code room} is 0.
      */
     void deliverNew(ReadAhead readAhead, int room) {
-        ReadAhead.Passed passed =
-                readAhead.take(Math.min(room, take.max() - deliveries.size()), bytesLeft, group.settings.stopsAtGap());
+        int eventsMax = Math.min(room, take.max() - deliveries.size());
+        ReadAhead.Passed passed = take.gapsAlone()
+                ? readAhead.takeOneKind(eventsMax, bytesLeft, group.settings.stopsAtGap(), !events.isEmpty())
+                : readAhead.take(eventsMax, bytesLeft, group.settings.stopsAtGap());
 
         List<Position> ids = new ArrayList<>();
         for (Slice slice : passed.events) {

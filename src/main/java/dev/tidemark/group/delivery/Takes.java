@@ -471,7 +471,10 @@ final class Takes {
         // Deliver. New events follow only if all due ones fit, so that they overtake none.
         TakeResponseBuilder builder = responseBuilder(next);
         if (take.max() > 0) {
-            if (builder.deliverDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : eventCache.remove(id))) {
+            boolean onlyGaps = take.gapsAlone() && !unreportedGaps.isEmpty();
+            if (!onlyGaps
+                    && builder.deliverDue(
+                            offer, id -> fetched.containsKey(id) ? fetched.get(id) : eventCache.remove(id))) {
                 // A search has passed its events already. With a room of 0, the position only moves past filtered
                 // events.
                 builder.deliverNew(ahead, search == null ? room : 0);

@@ -73,20 +73,21 @@ public record CommandPorts(
     }
 
     public Entries entries() {
-        return new Entries(reads, keyspace, options.skipsBlanks());
+        return new Entries(reads, keyspace);
     }
 
     EntryRange.Rules rules() {
-        return new EntryRange.Rules(entries(), options.entriesMax(), options.onGap() == CommandOptions.OnGap.CONTINUE);
+        return new EntryRange.Rules(
+                entries()::scan, options.entriesMax(), options.onGap() == CommandOptions.OnGap.CONTINUE);
     }
 
-    /** Like {@link #passingGaps}, but a blank is always an entry. */
+    /** Like {@link #passingGaps}, but a blank is an entry. */
     EntryRange.Rules withBlanks() {
-        return new EntryRange.Rules(new Entries(reads, keyspace, false), options.entriesMax(), true);
+        return new EntryRange.Rules(reads::scan, options.entriesMax(), true);
     }
 
     /** The rules for a reply that describes only the existing entries, and so passes gaps silently. */
     EntryRange.Rules passingGaps() {
-        return new EntryRange.Rules(entries(), options.entriesMax(), true);
+        return new EntryRange.Rules(entries()::scan, options.entriesMax(), true);
     }
 }

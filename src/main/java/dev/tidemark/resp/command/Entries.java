@@ -8,25 +8,20 @@ import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import io.vertx.core.Future;
-import java.util.Collections;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.stream.Stream;
 
-/**
- * Reads and counts the events that Redis clients see as entries.
- *
- * @param skipsBlanks true if a blank is a deleted entry, as with {@code resp.erased: skip}; false if all events are entries
- */
-public record Entries(Reads reads, Keyspace keyspace, boolean skipsBlanks) {
+/** Reads and counts the events that Redis clients see as entries. To them, a blank is a deleted entry. */
+public record Entries(Reads reads, Keyspace keyspace) {
 
     public Future<Reads.Scan> scan(StreamName name, PositionRange range) {
-        return skipsBlanks ? ScanWithoutBlanks.of(reads, name, range) : reads.scan(name, range);
+        return ScanWithoutBlanks.of(reads, name, range);
     }
 
     /** The ids of the deleted entries, also of those that retention has removed since. */
     public Future<NavigableSet<Position>> deleted(StreamName name) {
-        return skipsBlanks ? keyspace.blanks(name) : Future.succeededFuture(Collections.emptyNavigableSet());
+        return keyspace.blanks(name);
     }
 
     Future<Long> length(StreamName name) {
@@ -51,7 +46,7 @@ public record Entries(Reads reads, Keyspace keyspace, boolean skipsBlanks) {
 
     /** Moves the blanks of a claim's result to its gone entries. A node of release 0.4.0 delivers blanks, whatever the claim asks for. */
     public Claimed shown(Claimed claimed) {
-        if (!skipsBlanks || claimed.events().stream().noneMatch(Entries::isBlank)) {
+        if (claimed.events().stream().noneMatch(Entries::isBlank)) {
             return claimed;
         }
         Stream<Position> blanks =

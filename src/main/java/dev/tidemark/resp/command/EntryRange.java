@@ -15,6 +15,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,8 @@ final class EntryRange {
      * @param entriesMax most entries of a range without COUNT
      * @param passesGaps true to pass gaps silently, as Redis does
      */
-    record Rules(Entries entries, long entriesMax, boolean passesGaps) {}
+    record Rules(
+            BiFunction<StreamName, PositionRange, Future<Reads.Scan>> scans, long entriesMax, boolean passesGaps) {}
 
     /** Counts the heap of the pages that all ranges of one reply keep. */
     static final class PageBudget {
@@ -90,7 +92,7 @@ final class EntryRange {
     /** Counts the entries; a stream that doesn't exist has none. Fails if a complete reply isn't possible. */
     Future<EntryRange> counted() {
         Promise<EntryRange> counted = Promise.promise();
-        reply.on(rules.entries.scan(name, range), counted, scan -> count(scan, counted));
+        reply.on(rules.scans.apply(name, range), counted, scan -> count(scan, counted));
         return counted.future()
                 .recover(failure -> isEmpty() && Problem.isNotFound(failure)
                         ? Future.succeededFuture(this)
@@ -203,7 +205,7 @@ final class EntryRange {
         if (written == count) {
             done.complete();
         } else {
-            reply.on(rules.entries.scan(name, rest()), done, scan -> writeRest(scan, done));
+            reply.on(rules.scans.apply(name, rest()), done, scan -> writeRest(scan, done));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.tidemark.resp.command;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupId;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.connection.ReportedGaps;
@@ -33,13 +34,31 @@ public final class GapErrors {
         }
 
         private String text() {
-            String missing = gap.events() == 0
-                    ? "entries are missing"
-                    : gap.events() == 1 ? "1 entry is missing" : gap.events() + " entries are missing";
+            String missing = missing(gap);
             return range.descending()
                     ? missing + " up to " + gap.to() + "; go on at " + gap.from()
                     : missing + " behind " + gap.from() + "; go on after " + gap.to();
         }
+    }
+
+    /** The failure of a read whose group has just passed a gap. */
+    public static final class PassedByGroup extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        public PassedByGroup(GroupId group, Gap gap) {
+            super(
+                    missing(gap) + " behind " + gap.from() + " in '" + group.stream() + "'; the group goes on after "
+                            + gap.to() + ", so read again",
+                    null,
+                    false,
+                    false);
+        }
+    }
+
+    private static String missing(Gap gap) {
+        return gap.events() == 0
+                ? "entries are missing"
+                : gap.events() == 1 ? "1 entry is missing" : gap.events() + " entries are missing";
     }
 
     /** Makes the reply for the failure of a read without a group. Other failures than {@link AtGap} stay as they are. */
@@ -57,8 +76,15 @@ public final class GapErrors {
         return fail(ports, new ErrorReply("GAP " + at.text()), repeats);
     }
 
-    /** Like {@link #ofRange}, for a group that has stopped at a gap. The group sets its own warning. */
+    /** Like {@link #ofRange}, for a group that has passed a gap, or has stopped at one. The group sets its own warning. */
     public static Future<Void> ofGroup(Reply reply, CommandPorts ports, Throwable failure) {
+        if (failure instanceof PassedByGroup) {
+            String text = "GAP " + failure.getMessage();
+            return fail(
+                    ports,
+                    new ErrorReply(text),
+                    ports.warnings().countGapError(List.of(reply.client.identity(), text)));
+        }
         return failure instanceof Problem stop && stop.kind() == Problem.Kind.EXPIRED
                 ? fail(
                         ports,

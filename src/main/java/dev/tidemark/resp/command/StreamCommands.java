@@ -117,21 +117,14 @@ final class StreamCommands {
         budget.firstPages = true;
         EntryRange first = entries(reply, budget, name, count, false);
         EntryRange last = entries(reply, budget, name, 1, true);
-        EntryRange newest = ports.options().skipsBlanks()
-                ? new EntryRange(
-                        reply,
-                        ports.withBlanks(),
-                        budget,
-                        name,
-                        new PositionRange(Position.ZERO, Position.MAX, 1, true))
-                : last;
+        EntryRange newest = new EntryRange(
+                reply, ports.withBlanks(), budget, name, new PositionRange(Position.ZERO, Position.MAX, 1, true));
         Position lastDeleted = deleted.isEmpty() ? Position.ZERO : deleted.last();
         return ports.entries()
                 .length(name, deleted)
                 .compose(length -> first.counted()
                         .compose(counted -> last.counted())
-                        .compose(counted ->
-                                ports.options().skipsBlanks() ? newest.counted() : Future.succeededFuture(last))
+                        .compose(counted -> newest.counted())
                         .compose(counted -> ports.keyspace().added(name))
                         .compose(added -> (newest.isEmpty() && added > 0
                                         ? lastErased(name)

@@ -120,7 +120,6 @@ public final class EdgeSettings {
                                 CommandOptions.OnExpire.valueOf(configuration
                                         .get(ConfigurationKey.RESP_EXPIRE)
                                         .toUpperCase(Locale.ROOT)),
-                                configuration.get(ConfigurationKey.RESP_ERASED).equals("skip"),
                                 configuration.get(ConfigurationKey.RESP_XDEL).equals("ignore")),
                         http.tls(),
                         http.timeouts().pingMs(),

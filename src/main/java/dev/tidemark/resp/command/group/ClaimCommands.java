@@ -98,7 +98,7 @@ public final class ClaimCommands {
                     deliveries,
                     givenMs,
                     position,
-                    entries.skipsBlanks());
+                    /* dropsBlanks= */ true);
         }
 
         /** Parses an option, and returns the number of its words. */
@@ -171,7 +171,7 @@ public final class ClaimCommands {
                                     /* deliveries= */ null,
                                     /* givenMs= */ null,
                                     /* position= */ null,
-                                    entries.skipsBlanks()))
+                                    /* dropsBlanks= */ true))
                     .map(entries::shown);
         });
         return answer.then(group.orNoGroup(claim), claimed -> {

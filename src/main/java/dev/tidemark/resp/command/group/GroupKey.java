@@ -2,6 +2,7 @@ package dev.tidemark.resp.command.group;
 
 import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.group.Claim;
 import dev.tidemark.group.GroupId;
@@ -9,6 +10,7 @@ import dev.tidemark.group.Groups;
 import dev.tidemark.group.Take;
 import dev.tidemark.resp.command.Entries;
 import dev.tidemark.resp.command.EventFields;
+import dev.tidemark.resp.command.GapErrors;
 import dev.tidemark.resp.command.ReadOptions;
 import io.vertx.core.Future;
 import java.util.List;
@@ -53,13 +55,17 @@ final class GroupKey {
 
     private List<Position> gone = List.of();
 
+    /** The gaps that the last take has got in place of entries, and that the client hasn't seen. */
+    private List<Gap> gaps = List.of();
+
     /**
      * The consumer, and its options for all keys.
      *
      * @param max most entries of each key
      * @param claimMs see {@link ReadOptions#claimMs}
+     * @param reportsGaps false to pass gaps silently, as Redis does
      */
-    record Reader(String consumer, int max, Take.Mode mode, long claimMs, Entries entries) {}
+    record Reader(String consumer, int max, Take.Mode mode, long claimMs, Entries entries, boolean reportsGaps) {}
 
     GroupKey(byte[] name, NamedGroup group, Groups groups, Reader reader, @Nullable Position after) {
         this.name = name;
@@ -127,16 +133,29 @@ final class GroupKey {
                     mayHold = true;
                     return groups.take(
                             named,
-                            new Take(reader.consumer, max, bytesMax, waitMs, List.of(), reader.mode, ticket, true));
+                            new Take(
+                                    reader.consumer,
+                                    max,
+                                    bytesMax,
+                                    waitMs,
+                                    List.of(),
+                                    reader.mode,
+                                    ticket,
+                                    true,
+                                    reader.reportsGaps));
                 })
                 .map(taken -> {
-                    mayHold = !taken.events().isEmpty();
+                    gaps = reader.reportsGaps && taken.events().isEmpty() ? taken.gaps() : List.of();
+                    mayHold = !taken.events().isEmpty() || hasGap();
                     if (isLeft) {
                         // The withdrawal may have overtaken the take.
                         withdraw();
                     } else if (mayHold) {
                         // The token may have lost its right while the take waited.
                         var unused = group.permitted();
+                        if (hasGap()) {
+                            return false;
+                        }
                         events = events == null
                                 ? taken.events()
                                 : Stream.concat(events.stream(), taken.events().stream())
@@ -162,7 +181,7 @@ final class GroupKey {
                 /* deliveries= */ null,
                 /* givenMs= */ null,
                 /* position= */ null,
-                reader.entries.skipsBlanks());
+                /* dropsBlanks= */ true);
         return group.call(named -> groups.claim(named, own))
                 .map(reader.entries::shown)
                 .map(claimed -> {
@@ -187,7 +206,8 @@ final class GroupKey {
                                     List.of(),
                                     reader.mode,
                                     watchTicket,
-                                    true));
+                                    true,
+                                    false));
                 })
                 .andThen(ended -> isWatching = false)
                 .map(taken -> taken.more() || idle != null);
@@ -208,6 +228,26 @@ final class GroupKey {
         if (id != null && mayHold) {
             var unused = groups.withdraw(id, reader.consumer, ticket);
         }
+    }
+
+    // ---- gaps
+
+    boolean hasGap() {
+        return !gaps.isEmpty();
+    }
+
+    /** The failure that reports the gaps. The group has passed them, so the next read continues. */
+    Throwable reportGap() {
+        mayHold = false;
+        return new GapErrors.PassedByGroup(
+                Objects.requireNonNull(id), gaps.stream().reduce(Gap::and).orElseThrow());
+    }
+
+    /** Leaves the gaps to the group's next read. */
+    void postponeGap() {
+        withdraw();
+        mayHold = false;
+        gaps = List.of();
     }
 
     // ---- the reply

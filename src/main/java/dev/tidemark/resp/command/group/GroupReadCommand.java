@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.GroupLimits;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Take;
+import dev.tidemark.resp.command.CommandOptions;
 import dev.tidemark.resp.command.CommandPorts;
 import dev.tidemark.resp.command.EntryId;
 import dev.tidemark.resp.command.GapErrors;
@@ -87,7 +88,8 @@ public final class GroupReadCommand {
                 (int) Math.min(options.count() == 0 ? COUNT_DEFAULT : options.count(), GroupLimits.EVENTS_MAX),
                 options.noAck() ? Take.Mode.NO_ACK : Take.Mode.PLAIN,
                 options.claimMs(),
-                ports.entries());
+                ports.entries(),
+                ports.options().onGap() != CommandOptions.OnGap.CONTINUE);
         ErrorReply wrong = null;
         for (int i = 0; wrong == null && i < options.keys().size(); i++) {
             byte[] name = options.keys().get(i);
@@ -187,7 +189,14 @@ public final class GroupReadCommand {
 
     /** Records the result of a poll. Returns false if a failure has ended the read. */
     private boolean goesOn(GroupKey key, AsyncResult<Boolean> more) {
-        if (more.succeeded()) {
+        if (more.succeeded() && key.hasGap()) {
+            // The error withdraws the entries of other keys. That isn't possible after a claim, or with NOACK.
+            if (!hasEntries() || !(options.noAck() || options.claimMs() >= 0)) {
+                done.fail(key.reportGap());
+                return false;
+            }
+            key.postponeGap();
+        } else if (more.succeeded()) {
             key.isDue |= more.result();
         } else if (blocks && isTransient(more.cause())) {
             key.isDue = true;

@@ -75,7 +75,7 @@ final class IdleEntries {
                     /* deliveries= */ null,
                     /* givenMs= */ null,
                     /* position= */ null,
-                    reader.entries().skipsBlanks());
+                    /* dropsBlanks= */ true);
             return ids.isEmpty()
                     ? Future.succeededFuture(List.of())
                     : groups.claim(group, claim).map(reader.entries()::shown).map(Claimed::events);
