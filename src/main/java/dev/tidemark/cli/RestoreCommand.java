@@ -1,6 +1,5 @@
 package dev.tidemark.cli;
 
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.event.StoredFormat;
@@ -151,9 +150,7 @@ final class RestoreCommand implements Callable<Integer> {
             // Events take more bytes on disk than in a backup, so a size limit may show its effect only now.
             choice.decide(OfflineRestore.pruned(data, System.currentTimeMillis()), terminal::note);
         } catch (LimitChoice.Missing e) {
-            for (Path written : isNew ? List.of(data) : Disk.entries(data)) {
-                Disk.deleteTree(written);
-            }
+            OfflineRestore.discard(data, isNew);
             throw e;
         }
         return outcome;

@@ -8,6 +8,7 @@ import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.RestoredLastRun;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
@@ -285,6 +286,17 @@ public final class OfflineRestore {
         }
         Finish finish = last.count() == 0 ? null : Finish.of(last.event(last.count() - 1));
         return finish == null ? Long.MAX_VALUE : finish.id().ms();
+    }
+
+    /**
+     * Removes all that a restore has written. Blocking I/O.
+     *
+     * @param isNew true if the restore has created the directory too
+     */
+    public static void discard(Path directory, boolean isNew) throws IOException {
+        for (Path written : isNew ? List.of(directory) : Disk.entries(directory)) {
+            Disk.deleteTree(written);
+        }
     }
 
     /** @throws ConfigurationException if a restore can't use the directory */
