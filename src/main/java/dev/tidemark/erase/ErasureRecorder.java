@@ -207,7 +207,7 @@ public final class ErasureRecorder implements EraseCalls {
             throwIfProvisional(stream, last);
             return (found.event().equals(Position.ZERO)
                             ? Future.succeededFuture()
-                            : awaitDurable(stream, found.event()))
+                            : awaitDurable(stream, found.event(), cause))
                     .compose(kept ->
                             last.equals(found.event()) ? atEvent(stream, last) : inGap(stream, last, found.event()))
                     .map(cut -> erasure -> erasure.raised(
@@ -327,7 +327,7 @@ public final class ErasureRecorder implements EraseCalls {
                                         if (ReservedType.is(found.type())) {
                                             throw conflict("a finish or a notice can't be erased");
                                         }
-                                        return awaitDurable(stream, event)
+                                        return awaitDurable(stream, event, Aged.Cause.REQUEST)
                                                 .compose(kept -> addSingle(stream, event, found.payload()));
                                     },
                                     failure -> eraseUnreadable(stream, event, failure));
@@ -383,11 +383,26 @@ public final class ErasureRecorder implements EraseCalls {
         }
     }
 
-    private Future<Void> awaitDurable(KeeperStream stream, Position event) {
+    private Future<Void> awaitDurable(KeeperStream stream, Position event, Aged.Cause cause) {
         throwIfProvisional(stream, event);
         return ports.awaitDurable()
                 .apply(stream, event)
+                .recover(failure -> cause == Aged.Cause.REQUEST
+                        ? unlessFolded(stream, event, failure)
+                        : Future.failedFuture(failure))
                 .compose(kept -> awaitCheckpoint(stream, event, CHECKPOINT_POLLS));
+    }
+
+    /**
+     * Lets a request take effect in a cluster whose tier is unreachable. Redis keeps the event until its upload, and the
+     * confirmation waits for the tier.
+     */
+    private Future<Void> unlessFolded(KeeperStream stream, Position event, Throwable failure) {
+        return ports.targetsOrRefuse()
+                .fold(stream)
+                .transform(folded -> folded.succeeded() && !folded.result().isBefore(event)
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(failure));
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.tidemark.erase;
 
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
@@ -12,6 +13,9 @@ import io.vertx.core.Future;
 public interface ErasureTargets {
     /** Completes when archive and tier have a stream's final events, and the live log is trimmed. */
     Future<?> store(LiveStream stream);
+
+    /** Folds a stream's final events without waiting for the tier, and returns the watermark. */
+    Future<Position> fold(LiveStream stream);
 
     /** Completes when the tier has a stream's record. Fails with a retryable problem after some seconds. */
     Future<?> uploadRecord(LiveStream stream);

@@ -96,14 +96,17 @@ public final class Erasures {
     }
 
     private Future<Seam> makeFinal(StreamName name, Position event) {
-        return folds.foldNow(name).compose(folded -> reads.seam(name)).map(seam -> {
+        // The fold fails while the tier is unreachable, which doesn't keep a final event from being erased.
+        Future<?> folded = folds.foldNow(name);
+        return folded.transform(ended -> reads.seam(name)).compose(seam -> {
             if (!seam.missingMembers().isEmpty()) {
                 throw Problem.unavailable(Problem.Stored.NO, "members " + seam.missingMembers() + " don't respond");
             }
             if (event.isAfter(seam.frontier())) {
-                throw ErasureRecorder.provisional(seam.generation(), event);
+                return Future.failedFuture(
+                        folded.failed() ? folded.cause() : ErasureRecorder.provisional(seam.generation(), event));
             }
-            return seam;
+            return Future.succeededFuture(seam);
         });
     }
 

@@ -73,6 +73,11 @@ final class ShardErasureTargets implements ErasureTargets {
     }
 
     @Override
+    public Future<Position> fold(LiveStream stream) {
+        return storage.folds().foldAll(stream);
+    }
+
+    @Override
     public Future<?> uploadRecord(LiveStream stream) {
         return inTier(tier -> tier.uploadRecord(stream));
     }
