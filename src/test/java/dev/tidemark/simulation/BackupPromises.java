@@ -6,6 +6,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -24,6 +25,7 @@ import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.segment.Segment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -245,8 +247,12 @@ final class BackupPromises {
         world.check(
                 !isFound
                         || erasure.isEmpty()
-                        || Stream.concat(Stream.of(erasure.highest()), erasure.singles().keySet().stream())
-                                .allMatch(found.record().erasure()::covers),
+                        || (Stream.concat(Stream.of(erasure.through()), erasure.singles().keySet().stream())
+                                        .allMatch(found.record().erasure()::covers)
+                                && found.record()
+                                        .erasure()
+                                        .with(erasure.copies(), 0)
+                                        .equals(found.record().erasure())),
                 "the restore forgets erasures of %s",
                 id);
     }
@@ -277,6 +283,10 @@ final class BackupPromises {
             world.check(
                     stream.events().containsKey(event)
                             || stream.record().erasure().covers(event)
+                            // Each restore ends a spread collection with a notice of its own.
+                            || Arrays.equals(
+                                    earlier.events().get(event).payload(),
+                                    ReservedType.endOfCollection().payload())
                             || (id.name().isJournal()
                                     && event.isBefore(stream.events().firstKey())),
                     "the backup of %s has lost %s",
