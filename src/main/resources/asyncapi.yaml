@@ -366,6 +366,8 @@ components:
           retryable: {type: boolean}
           cursor: {$ref: '#/components/schemas/Cursor'}
           retry_after_ms: {type: integer}
+          last_cursor: {type: string, description: The end of a stream that was deleted.}
+          missed_events: {type: boolean, description: True if events followed the cursor in that stream. Missing if that isn't known.}
           verb: {type: string, description: The verb of a consumer that this answers.}
     waiting:
       summary: With `wait=true`, the stream doesn't exist yet. Comes at once, and then in place of heartbeats.

@@ -3145,6 +3145,10 @@ components:
           description: The outcome for each stream of `POST /v1/events`, in the order of their first lines. Missing if no part was begun.
           type: array
           items: {$ref: '#/components/schemas/PartOutcome'}
+        last_cursor: {$ref: '#/components/schemas/Cursor'}
+        missed_events:
+          description: True if events followed the request's cursor in a stream that was deleted, and ended at `last_cursor`. Missing if that isn't known.
+          type: boolean
         parameter:
           description: The query parameter, header or setting that is wrong.
           type: string

@@ -138,6 +138,8 @@ public final class Node implements ShardMap {
     /** The state after the last decision, for the threads that route requests. */
     private volatile ClusterSnapshot snapshot;
 
+    private volatile boolean hasNodeOutOfTouch;
+
     private volatile String failedStart = "";
     private volatile @Nullable String clientUrl;
 
@@ -378,11 +380,13 @@ public final class Node implements ShardMap {
         // clocks differ by at least 480 ms.
         fitness.update(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
         liveness.update(rows.nodes(), rows.removed(), nowMs());
+
         owners.applyTable(rows);
         restoreRows(rows);
         decide();
         // Try the ports of silent nodes. A refused connection shows sooner that a node is dead, so decide again then.
         probes.ask(this::decide);
+        hasNodeOutOfTouch = liveness.hasNodeOutOfTouch();
         for (String node : liveness.removable()) {
             // A heartbeat without a line removes the node's line.
             table.heartbeat(node, null).onFailure(error -> LOG.debug("The line of {} stays", node, error));
@@ -698,6 +702,11 @@ public final class Node implements ShardMap {
     /** True once the node has begun to give its shards up for a shutdown. */
     boolean isLeaving() {
         return leaving;
+    }
+
+    @Override
+    public boolean hasNodeOutOfTouch() {
+        return hasNodeOutOfTouch;
     }
 
     @Override

@@ -51,6 +51,9 @@ final class NodeLiveness {
      */
     private static final int LINES_TO_REPORT = 2;
 
+    /** Time after a node's return in which its relays find the shards' owners. */
+    private static final long RETURNING_MS = 1_000;
+
     private final String me;
     private final long deadAfterMs;
     private final SortedMap<String, Seen> nodes = new TreeMap<>();
@@ -67,6 +70,9 @@ final class NodeLiveness {
 
     /** The watched time at which Redis was last seen to have gone back to older data. */
     private long wentBackMs = Long.MIN_VALUE / 2;
+
+    /** The watched time at which another node last ended a long silence. */
+    private long returnedMs = Long.MIN_VALUE / 2;
 
     /** The monotonic time of Redis's last response. */
     private long heardMs = Long.MIN_VALUE / 2;
@@ -147,9 +153,11 @@ final class NodeLiveness {
         lines.forEach((node, text) -> {
             Seen before = nodes.get(node);
             if (before == null || !before.text.equals(text)) {
+                returnedMs = before != null && isCutOff(node, before) ? watchedMs : returnedMs;
                 // Usually only the heartbeat's number has changed. Then reuse the parsed line, and record no change.
                 NodeLine same = before != null && NodeLine.saySame(before.text, text) ? before.line : null;
                 lastChangeMs = same == null ? watchedMs : lastChangeMs;
+
                 Seen seen = new Seen(text, same == null ? NodeLine.of(text) : same, before);
                 wentBackMs = seen.old ? watchedMs : wentBackMs;
                 nodes.put(node, seen);
@@ -227,6 +235,17 @@ final class NodeLiveness {
                 && (seen == null
                         || silentMs(seen) >= Math.max(seen.pauses.silenceMsMax(watchedMs), seen.line.silenceMs())
                         || (seen.refusedTwice && silentMs(seen) >= REFUSING_MS));
+    }
+
+    /** True if another node may run with an outdated table: it is silent although its port isn't closed, or has only just returned. */
+    boolean hasNodeOutOfTouch() {
+        return watchedMs - returnedMs < RETURNING_MS
+                || nodes.entrySet().stream()
+                        .anyMatch(node -> listed.contains(node.getKey()) && isCutOff(node.getKey(), node.getValue()));
+    }
+
+    private boolean isCutOff(String node, Seen seen) {
+        return !node.equals(me) && silentMs(seen) >= deadAfterMs && !seen.refusedTwice;
     }
 
     /** True if the node has recently written a heartbeat. */

@@ -7,6 +7,7 @@ import dev.tidemark.stream.FollowerWait;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.function.BooleanSupplier;
 
 /**
  * Lets a shard's deletions and erasures wait for live followers, by their {@link FollowerClaims}. A follower needs a
@@ -28,14 +29,22 @@ public final class LiveFollowers implements FollowerWait {
     /** Monotonic time from which all live followers have their claims here. */
     private volatile long knownNs;
 
+    /** True while a node may have followers whose calls haven't found this owner. */
+    private volatile BooleanSupplier mayBeUnknown = () -> false;
+
     LiveFollowers(EventLoop.Current loops, Clock clock) {
         this.loops = loops;
         this.clock = clock;
         knownNs = clock.monotonicNs();
     }
 
-    /** Reports that the shard has just come to this node, so that its followers still call the last owner. */
-    public void takenOver() {
+    /**
+     * Reports that the shard has just come to this node, so that its followers still call the last owner.
+     *
+     * @param hasNodeOutOfTouch true while a node may return at any moment, with followers that have no claim here
+     */
+    public void takenOver(BooleanSupplier hasNodeOutOfTouch) {
+        mayBeUnknown = hasNodeOutOfTouch;
         knownNs = clock.monotonicNs() + RETURN_MS * 1_000_000;
     }
 
@@ -52,7 +61,9 @@ public final class LiveFollowers implements FollowerWait {
     @Override
     public boolean mayExist(LiveStream stream) {
         long nowNs = clock.monotonicNs();
-        return nowNs - knownNs < 0 || !stream.claims().isEmpty(nowNs);
+        return nowNs - knownNs < 0
+                || mayBeUnknown.getAsBoolean()
+                || !stream.claims().isEmpty(nowNs);
     }
 
     @Override
@@ -63,7 +74,13 @@ public final class LiveFollowers implements FollowerWait {
         Promise<Void> delivered = Promise.promise();
         long round = stream.claims().beginRound();
         stream.wakeFollowers();
-        poll(stream, round, clock.monotonicNs() + WAIT_MS_MAX * 1_000_000, 1, delivered);
+        // The followers of a node that is just returning get time to make their claims.
+        poll(
+                stream,
+                round,
+                clock.monotonicNs() + WAIT_MS_MAX * 1_000_000,
+                mayBeUnknown.getAsBoolean() ? RETURN_MS : 1,
+                delivered);
         return delivered.future();
     }
 

@@ -280,8 +280,9 @@ public final class ParkingSubscription extends SubscriptionWrapper {
             leaveState = parking.loop.schedule(RETRY_MS, this::queue);
             return;
         }
-        boolean isGone = problem.kind() == Problem.Kind.GENERATION_CHANGED || Problem.isNotFound(problem);
-        super.closed(isWakingAlone() && isGone ? ReadProblems.deleted(name) : problem, cursor);
+        super.closed(
+                isWakingAlone() && DeletedEnds.isOfDeletion(problem) ? DeletedEnds.asDeletion(problem, name) : problem,
+                cursor);
     }
 
     @Override

@@ -1,9 +1,11 @@
 package dev.tidemark.read;
 
+import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -41,6 +43,7 @@ import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -83,6 +86,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     public final ReadMetrics metrics = new ReadMetrics();
     public final LiveFollowers followers;
+    public final DeletedEnds deletedEnds = new DeletedEnds();
     private final Ports ports;
     private final ReadLimits limits;
     private final ClientMemory memory;
@@ -590,10 +594,43 @@ public final class StreamReads implements Reads, Audits.Port {
         } catch (Problem refused) {
             result = Future.failedFuture(refused);
         }
-        return stream == null || result.succeeded() || stream.adoption() == null
+        return result.succeeded()
                 ? result
-                : result.recover(failure -> Future.failedFuture(
-                        Problem.isNotFound(failure) ? RenewalErrors.retryOr(stream, failure) : failure));
+                : result.recover(failure -> Future.failedFuture(explained(name, stream, failure)));
+    }
+
+    private Throwable explained(StreamName name, @Nullable LiveStream stream, Throwable failure) {
+        Throwable cause = stream != null && stream.adoption() != null && Problem.isNotFound(failure)
+                ? RenewalErrors.retryOr(stream, failure)
+                : failure;
+        return cause instanceof Problem problem ? deletedEnds.addTo(problem, name) : cause;
+    }
+
+    /** Remembers the end of a stream that has just been deleted, and isn't closed yet. Ignores other streams. Any thread. */
+    public void changed(LiveStream stream) {
+        if (stream.isDeleted() && !stream.name().isJournal() && stream.membership() == null) {
+            StreamSnapshot last = stream.snapshot();
+            Generation generation = stream.id().generation();
+            Position closedEnd = last.isOpen() ? null : closedEnd(stream);
+            deletedEnds.deleted(
+                    stream.name(),
+                    last.isOpen()
+                            ? new Cursor(generation, last.tail(), last.arrivesInOrder() ? List.of() : last.arrived())
+                            : closedEnd == null ? null : new Cursor(generation, closedEnd));
+        }
+    }
+
+    /** The last event of a stream that isn't open; null if that takes I/O. A stream closes only when it is archived. */
+    private @Nullable Position closedEnd(LiveStream stream) {
+        if (stream.wholeThrough() != null) {
+            return stream.wholeThrough();
+        }
+        try {
+            ArchiveReader archive = ports.archives().apply(stream);
+            return archive.isLoaded() && stream.liveLogReachable() ? archive.watermark() : null;
+        } catch (Problem | ArchiveException gone) {
+            return null;
+        }
     }
 
     /** Makes the source record metrics: the events that it reads, and the time to the first ones. */
@@ -621,7 +658,7 @@ public final class StreamReads implements Reads, Audits.Port {
     private StreamSource source(StreamName name, @Nullable LiveStream found) {
         if (found == null || found.isDeleted()) {
             Problem absent = ports.streams().absent(name);
-            throw found == null ? absent : RenewalErrors.retryOr(found, absent);
+            throw deletedEnds.addTo(found == null ? absent : RenewalErrors.retryOr(found, absent), name);
         }
         try {
             return source(found);
@@ -638,6 +675,7 @@ public final class StreamReads implements Reads, Audits.Port {
         StreamSource source =
                 new StreamSource(stream, ports.archives().apply(stream), ports.liveLog(), workers, ports.farWorkers());
         source.setBudget(memory);
+        source.setDeletedEnds(deletedEnds);
         source.setCaches(ports.tails(), liveTail, lossIndexes);
         return source;
     }

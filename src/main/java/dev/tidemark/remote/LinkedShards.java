@@ -80,6 +80,11 @@ public final class LinkedShards implements Shards {
     }
 
     @Override
+    public boolean hasNodeOutOfTouch() {
+        return locations.hasNodeOutOfTouch();
+    }
+
+    @Override
     public int count() {
         return locations.shards();
     }

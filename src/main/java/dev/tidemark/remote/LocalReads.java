@@ -12,6 +12,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.Quiet;
 import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadProblems;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
@@ -53,7 +54,7 @@ public final class LocalReads implements ShardReads {
     private <T> Future<T> of(StreamId id, Function<LiveStream, Future<T>> read) {
         LiveStream stream = streams.find(id.name());
         return stream == null || !stream.id().equals(id)
-                ? Future.failedFuture(Problem.notFound("stream '" + id.name() + "' was deleted"))
+                ? Future.failedFuture(reads.deletedEnds.addTo(ReadProblems.deleted(id.name()), id.name()))
                 : read.apply(stream);
     }
 
@@ -199,7 +200,7 @@ public final class LocalReads implements ShardReads {
     public Future<Extent> extent(StreamName name, ReadRequest request) {
         LiveStream stream = streams.find(name);
         if (stream == null) {
-            return Future.failedFuture(streams.absent(name));
+            return Future.failedFuture(reads.deletedEnds.addTo(streams.absent(name), name));
         }
         return whole(
                 name,

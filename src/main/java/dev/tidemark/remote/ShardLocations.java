@@ -24,6 +24,11 @@ public interface ShardLocations {
     /** True if no living node has the URL, so that no call should wait for a response from there. */
     boolean isDead(String url);
 
+    /** See {@link Shards#hasNodeOutOfTouch}. */
+    default boolean hasNodeOutOfTouch() {
+        return false;
+    }
+
     /** Reports that a node refused a connection. */
     void refused(String url);
 

@@ -6,6 +6,11 @@ import dev.tidemark.event.id.StreamName;
 public interface Shards {
     int count();
 
+    /** True if another node may not know the shards' owners, because it is cut off from Redis, or was a moment ago. */
+    default boolean hasNodeOutOfTouch() {
+        return false;
+    }
+
     /** The shard of a stream and its journal, or of a spread stream's head. This rule is part of the stored data: all versions must agree on it. */
     static int home(StreamName stream, int shards) {
         return Math.floorMod(stream.owner().value().hashCode(), shards);

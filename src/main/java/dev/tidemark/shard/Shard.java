@@ -262,6 +262,7 @@ public final class Shard {
         // Then the parts that build on the streams: reads, groups, collections, erasure and lifetimes.
         reads = reads(managed);
         streams.awaitBeforeDeletions(reads.followers);
+        streams.watch(reads::changed);
         audits = new Audits(streams::view, reads, options.shards(), clock);
         journals = new ShardJournals(vertx, streams, keepers, reads, storage);
         groups = groups(memory, callers);
@@ -654,7 +655,7 @@ public final class Shard {
      */
     public InCluster serve(int number, SpreadPorts cluster, Reads ofNode, Health health) {
         journals.ofNode = ofNode;
-        reads.followers.takenOver();
+        reads.followers.takenOver(cluster.shards()::hasNodeOutOfTouch);
         ageEraser.reportTo(id -> cluster.shards()
                 .at(Shards.home(id.name(), options.shards()), EraseCalls.class)
                 .erased(id));

@@ -11,6 +11,7 @@ import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
@@ -26,6 +27,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Streams come, change and go: settings are merged, and what is deleted leaves nothing and doesn't come back. */
 @Nightly
@@ -195,6 +198,40 @@ class StreamsIT {
         SERVER.stopAndRestart();
         assertEquals(404, api().get("/v1/streams/leaves").status());
         assertEquals(List.of(), leftovers("leaves"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,404", "true,410"})
+    void aReaderThatReturnsAfterADeletionLearnsWhetherItHasMissedEvents(boolean isCreatedAgain, int status) {
+        String name = "missed-" + status;
+        Api api = api();
+        DurableAt durable = new DurableAt(SERVER.url(), name);
+        List<String> cursors = new ArrayList<>();
+        List<String> offsets = new ArrayList<>();
+        for (String event : List.of("1", "2")) {
+            cursors.add(api.append(name, List.of(event)).json().getString("cursor"));
+            offsets.add(durable.head().offset());
+        }
+        assertEquals(204, api.delete(name).status());
+        if (isCreatedAgain) {
+            assertEquals(201, api.append(name, List.of("3")).status());
+        }
+        for (int i = 0; i < 2; i++) {
+            List<JsonObject> errors = new ArrayList<>();
+            errors.add(api.get(Api.stream(name) + "/events?after=" + cursors.get(i))
+                    .json());
+            for (String mode : List.of("", "&live=long-poll", "&live=sse")) {
+                errors.add(new JsonObject(
+                        durable.get("offset=" + offsets.get(i) + mode).text()));
+            }
+            try (Follower follower = Follower.of(SERVER.url(), name, "on_gap=close&after=" + cursors.get(i))) {
+                errors.add(follower.await("error"));
+            }
+            for (JsonObject error : errors) {
+                assertEquals(status, error.getInteger("status"), error::encode);
+                assertEquals(i == 0, error.getBoolean("missed_events"), error::encode);
+            }
+        }
     }
 
     @Test

@@ -68,7 +68,7 @@ class LiveFollowersTest {
 
     @Test
     void followersGetASecondToFindTheNewOwner() {
-        followers.takenOver();
+        followers.takenOver(() -> false);
         assertEndsAfter(1_000, followers.await(world));
         assertFalse(followers.mayExist(world));
     }

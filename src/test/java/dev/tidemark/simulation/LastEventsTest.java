@@ -8,11 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.read.DeletedEnds;
+import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.View;
 import dev.tidemark.simulation.ManyFollowsTest.Client;
 import dev.tidemark.simulation.ManyFollowsTest.Messages;
 import dev.tidemark.stream.Expiry;
@@ -22,6 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -263,6 +268,70 @@ class LastEventsTest {
             scene.site().run(1_500);
             assertTrue(room.delete() < 6_000);
             assertFalse(room.s.has("room"));
+        });
+    }
+
+    /** The relay of a node that has just returned to the cluster may have no claim at the owner yet. */
+    @ParameterizedTest
+    @CsvSource({"4000,0", "4000,300", "12000,0", "12000,100", "12000,700", "20000,0", "20000,1500"})
+    void theLastEventComesAlthoughTheFollowersNodeWasCutOff(int cutMs, int laterMs) throws Exception {
+        for (int member = 0; member < 2; member++) {
+            int shard = member;
+            NodeScene.play(YOUNG, scene -> {
+                Room room = Room.of(scene.shards());
+                room.open(Map.of(), true);
+                Owner cut = scene.site().ownerOf(scene.site().shardOf(ROOM, shard));
+                scene.site().trouble(60_000);
+                cut.machine.cutsFromTable++;
+                scene.world().time.run(cutMs);
+                cut.machine.cutsFromTable--;
+                scene.world().time.run(laterMs);
+                room.append("a");
+                // The shard may move back meanwhile.
+                for (int tries = 0;
+                        scene.end(room.send(backend -> backend.ingest().delete(ROOM)))
+                                                .cause()
+                                        instanceof Problem refusal
+                                && refusal.kind().retryable();
+                        tries++) {
+                    assertTrue(tries < 10, refusal::detail);
+                    room.s.run(500);
+                }
+                room.s.run(6_000);
+                room.followers.forEach(got -> got.are("hello caught_up a NOT_FOUND"));
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,PLAIN,false", "1,PLAIN,true", "1,STRIPED,false", "1,WINDOWED,false", "3,PLAIN,false", "3,PLAIN,true"
+    })
+    void aReaderThatReturnsLearnsWhetherEventsFollowed(int nodes, StreamKind kind, boolean rests) throws Exception {
+        Room.play(nodes, room -> {
+            room.call(backend -> backend.ingest().put(ROOM, kind.settings));
+            Map<String, Boolean> hasMissed = new TreeMap<>();
+            for (String event : List.of("a", "b")) {
+                room.append(event);
+                hasMissed.put(
+                        room.call(backend -> backend.reads().tail(ROOM, 1, View.LIVE, 1 << 16))
+                                .cursor()
+                                .toString(),
+                        event.equals("a"));
+            }
+            room.s.run(rests ? 400_000 : 0);
+            room.delete();
+            for (Owner node : room.s.site.processes) {
+                hasMissed.forEach((cursor, missed) -> {
+                    Future<?> read = node.send(backend -> backend.reads()
+                            .scan(ROOM, ReadRequest.all(View.LIVE).startingAfter(cursor)));
+                    assertFalse(node.await("a read", read));
+                    assertEquals(
+                            missed,
+                            ((Problem) DeletedEnds.forReaderAt(read.cause(), cursor))
+                                    .fields()
+                                    .get("missed_events"));
+                });
+            }
         });
     }
 }

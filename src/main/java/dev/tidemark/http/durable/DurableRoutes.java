@@ -16,7 +16,10 @@ import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.ingest.Sender;
+import dev.tidemark.read.DeletedEnds;
+import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
+import dev.tidemark.read.View;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
@@ -25,6 +28,7 @@ import io.vertx.core.http.HttpHeaders;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The routes of the Durable Streams protocol, at {@code /v1/stream/{name}}. In a cluster they run on the stream's owner. */
 public final class DurableRoutes {
@@ -222,7 +226,10 @@ public final class DurableRoutes {
         DurableWrites writes = ingest.durable(name);
         Consumer<Reader> begin = reader ->
                 begin(mode, new LiveRead.Request(exchange, reader, parameters.text("cursor"), reads, writes, options));
-        exchange.on(writes.find(name).compose(stream -> writes.renew(stream).map(stream)), stream -> {
+        Future<LiveStream> found = writes.find(name)
+                .map(stream -> Reader.ofOffset(stream, start))
+                .recover(failure -> explained(failure, name, start));
+        exchange.on(found.compose(stream -> writes.renew(stream).map(stream)), stream -> {
             if (!NOW.equals(offset)) {
                 begin.accept(new Reader(stream, start, passesGaps, options.limits()));
                 return;
@@ -236,6 +243,19 @@ public final class DurableRoutes {
                 }
             });
         });
+    }
+
+    /** Fails like a read of {@code /v1/streams} if the offset's stream is gone, because that error says whether events followed. */
+    private Future<LiveStream> explained(Throwable failure, StreamName name, @Nullable Offset start) {
+        if (start == null || !(failure instanceof Problem problem) || !DeletedEnds.isOfDeletion(problem)) {
+            return Future.failedFuture(failure);
+        }
+        String after = start.cursor().toString();
+        return reads.scan(name, ReadRequest.all(View.LIVE).startingAfter(after))
+                .transform(read -> Future.failedFuture(
+                        read.cause() instanceof Problem same && same.kind() == problem.kind()
+                                ? DeletedEnds.forReaderAt(same.saying(problem.detail()), after)
+                                : problem));
     }
 
     private void begin(String mode, LiveRead.Request asked) {

@@ -11,6 +11,7 @@ import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.ingest.DurableWrites;
+import dev.tidemark.read.DeletedEnds;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.SubscribeRequest;
@@ -130,7 +131,7 @@ abstract class LiveRead implements Subscriber {
 
     /** Ends the read with a failure. An event stream that has begun just ends, and its client gets the problem with its next request. */
     final void fail(Throwable failure) {
-        ProblemJson problem = ProblemJson.of(Reader.inProtocol(failure));
+        ProblemJson problem = ProblemJson.of(DeletedEnds.forReaderAt(Reader.inProtocol(failure), reader.after()));
         if (!leave(Closed.of(problem.closeCode()))) {
             return;
         }

@@ -43,17 +43,23 @@ final class Reader {
     }
 
     /**
-     * @param start null for the earliest event
+     * Returns the stream, if it has issued the offset.
+     *
      * @throws Problem generation changed, if the offset is one of another stream
      */
-    Reader(LiveStream stream, @Nullable Offset start, boolean passesGaps, Limits limits) {
-        Generation generation = stream.id().generation();
-        if (start != null && !start.cursor().generation().equals(generation)) {
+    static LiveStream ofOffset(LiveStream stream, @Nullable Offset start) {
+        if (start != null && !start.cursor().generation().equals(stream.id().generation())) {
             throw new Problem(
                     Problem.Kind.GENERATION_CHANGED,
                     "the offset is one of another stream, or of an earlier stream '" + stream.name()
                             + "'; begin again at -1");
         }
+        return stream;
+    }
+
+    /** @param start an offset of this stream; null for the earliest event */
+    Reader(LiveStream stream, @Nullable Offset start, boolean passesGaps, Limits limits) {
+        Generation generation = stream.id().generation();
         this.stream = stream;
         this.passesGaps = passesGaps;
         this.limits = limits;

@@ -262,6 +262,7 @@ public final class FollowRoutes {
             SubscribeRequest request = request(parameters, lastEventId);
             session.heartbeatMs = heartbeatMs(parameters);
             session.resumes = resumes(request);
+            session.after = request.after();
             session.batch = parameters.flag("batch", false);
             Filter filter = parameters.filter();
             if (stopping) {

@@ -18,6 +18,7 @@ import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.http.json.SearchJson;
+import dev.tidemark.read.DeletedEnds;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Clock;
@@ -80,6 +81,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
 
     /** True if the client has named a position, as a reconnecting client does. */
     boolean resumes;
+
+    /** The start that the client has named; null if it has named none. */
+    @Nullable
+    String after;
 
     /** Runs once, at the end of the session. */
     Runnable whenOver = () -> {};
@@ -225,7 +230,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
             whenAbsent.run();
             return;
         }
-        fail(problem, greeted ? cursor : null);
+        fail(DeletedEnds.forReaderAt(problem, greeted ? cursor.toString() : after), greeted ? cursor : null);
     }
 
     @Override

@@ -154,6 +154,7 @@ final class ManyFollows implements ClientMessages.Receiver {
 
     private void start(FollowSession session, StreamName name, Parameters fields) {
         SubscribeRequest request = FollowRoutes.request(fields, null);
+        session.after = request.after();
         Filter filter = fields.filter();
         boolean waits = fields.flag("wait", false) && !FollowRoutes.resumes(request);
         admit(

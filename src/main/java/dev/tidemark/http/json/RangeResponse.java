@@ -15,6 +15,7 @@ import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.Searcher;
+import dev.tidemark.read.DeletedEnds;
 import dev.tidemark.read.FutureIds;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
@@ -109,13 +110,19 @@ public final class RangeResponse {
         Future<Scan> started = filter == null
                 ? reads.scan(name, request)
                 : Searcher.search(exchange, reads, name, filter).scan(request);
-        exchange.on(started, scan -> {
+        exchange.on(started.recover(failure -> Future.failedFuture(explained(failure))), scan -> {
             if (exchange.isHead()) {
                 var unused = exchange.begin(form, -1);
             } else {
                 pull(scan);
             }
         });
+    }
+
+    private Throwable explained(Throwable failure) {
+        return request.descending()
+                ? failure
+                : DeletedEnds.forReaderAt(failure, cursor == null ? request.after() : cursor.toString());
     }
 
     private void pull(Scan scan) {
@@ -139,7 +146,7 @@ public final class RangeResponse {
                                 keptBytes(scan) + Pinned.bytes(page.result().events()));
                         exchange.inTurn(pageBytes, () -> take(scan, page.result(), pageBytes));
                     } else {
-                        failed(page.cause());
+                        failed(explained(page.cause()));
                     }
                 });
     }

@@ -504,7 +504,7 @@ public final class StreamSubscription implements Subscription {
     void end(Problem problem) {
         if (!isClosed()) {
             close();
-            subscriber.closed(problem, cursor());
+            subscriber.closed(source.explained(problem), cursor());
         }
     }
 

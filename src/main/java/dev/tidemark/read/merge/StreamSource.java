@@ -21,6 +21,7 @@ import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.PageCollector;
+import dev.tidemark.read.DeletedEnds;
 import dev.tidemark.read.ReadMetrics;
 import dev.tidemark.read.ReadMetrics.Origin;
 import dev.tidemark.read.ReadProblems;
@@ -80,6 +81,7 @@ public final class StreamSource {
     private final Workers farWorkers;
 
     private @Nullable ReadMetrics metrics;
+    private @Nullable DeletedEnds deletedEnds;
 
     /** The filter that reads of the archive apply; null if there is none. */
     private @Nullable Sieve sieve;
@@ -123,6 +125,15 @@ public final class StreamSource {
             clock = timer;
             requestedNs = timer.monotonicNs();
         }
+    }
+
+    public void setDeletedEnds(DeletedEnds ends) {
+        deletedEnds = ends;
+    }
+
+    /** Adds what is known of a deleted stream of this name to a reader's error. */
+    public Problem explained(Problem problem) {
+        return deletedEnds == null ? problem : deletedEnds.addTo(problem, stream.name());
     }
 
     public void setBudget(ClientMemory budget) {
