@@ -50,6 +50,7 @@ public final class Catalog {
     private final RandomGenerator random;
     private final KeyedSerializer<StreamId> writes;
     private final Map<StreamName, String> conflicts = new ConcurrentSkipListMap<>();
+    private final RecentDeletions deletions = new RecentDeletions();
     private volatile Consumer<StreamId> onRevised = stream -> {};
 
     /**
@@ -137,9 +138,10 @@ public final class Catalog {
         }
         StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
         Map<Setting, Object> chosen = rules.ofNew(id, wanted, byName);
-        return new CatalogEntry(
-                StreamRecord.ofNew(id, chosen, clock.wallMs(), adoption, membership, lastLoss),
-                rules.checked(id, chosen));
+        StreamRecord record = StreamRecord.ofNew(id, chosen, clock.wallMs(), adoption, membership, lastLoss);
+        // An adopted key keeps its entries when its stream is deleted.
+        boolean replaces = adoption == null && !name.isHidden() && deletions.has(name);
+        return new CatalogEntry(replaces ? record.replacing() : record, rules.checked(id, chosen));
     }
 
     public Future<Void> create(CatalogEntry draft) {
@@ -265,6 +267,7 @@ public final class Catalog {
                     .map(buried -> {
                         stream.hasEnded = true;
                         conflicts.remove(stream.id().name());
+                        deletions.add(stream.id().name());
                         return null;
                     });
         });

@@ -164,6 +164,9 @@ public final class RecordText {
         if (record.afterLoss() != 0) {
             json.put("after_loss", record.afterLoss());
         }
+        if (record.replaces()) {
+            json.put("replaces", true);
+        }
         if (record.eventsFormat() != 0) {
             json.put("events_format", record.eventsFormat());
         }
@@ -205,7 +208,8 @@ public final class RecordText {
                 json.getJsonArray("losses", new JsonArray()).stream()
                         .map(RecordText::loss)
                         .toList(),
-                ErasureText.of(json.getJsonObject(ERASURE)));
+                ErasureText.of(json.getJsonObject(ERASURE)),
+                json.getBoolean("replaces", false));
     }
 
     private static JsonObject json(StoredLoss loss) {

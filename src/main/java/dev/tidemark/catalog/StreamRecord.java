@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  *     stream. Timestamps couldn't show that, because clocks and ids may be ahead
  * @param eventsFormat the {@link StoredFormat} that the events need, such as those of a journal; 0 if the rest of the record determines the format
  * @param losses the newest one of each stripe that has had any, in the order of the stripes
+ * @param replaces true if an earlier stream of this name is known to be deleted
  */
 public record StreamRecord(
         StreamId id,
@@ -52,7 +53,8 @@ public record StreamRecord(
         long afterLoss,
         int eventsFormat,
         List<StoredLoss> losses,
-        Erasure erasure) {
+        Erasure erasure,
+        boolean replaces) {
     /** Most individually erased events that a young stream may have, because each of its folds repeats the record. */
     private static final int YOUNG_SINGLES_MAX = 64;
 
@@ -84,6 +86,38 @@ public record StreamRecord(
         public Life(long fromMs, long keyGoneMs) {
             this(fromMs, keyGoneMs, 0);
         }
+    }
+
+    /** The record of a stream that replaces none. */
+    public StreamRecord(
+            StreamId id,
+            Map<Setting, ?> settings,
+            long createdMs,
+            boolean deleted,
+            @Nullable Adoption adoption,
+            long revision,
+            @Nullable KeyEnds keyEnds,
+            @Nullable Membership membership,
+            @Nullable Life life,
+            long afterLoss,
+            int eventsFormat,
+            List<StoredLoss> losses,
+            Erasure erasure) {
+        this(
+                id,
+                settings,
+                createdMs,
+                deleted,
+                adoption,
+                revision,
+                keyEnds,
+                membership,
+                life,
+                afterLoss,
+                eventsFormat,
+                losses,
+                erasure,
+                false);
     }
 
     /** The record of a stream without a {@link Life}. */
@@ -162,6 +196,16 @@ public record StreamRecord(
     /** The next revision, with other erasures; this one if they are the same. */
     public StreamRecord with(Erasure other) {
         return other.equals(erasure) ? this : revised(next -> next.erasure = other);
+    }
+
+    /** The same revision, for a new stream whose name a deleted one had. */
+    StreamRecord replacing() {
+        return new Builder(this).build(same -> same.replaces = true);
+    }
+
+    /** The last position that an event of an earlier stream of this name may have; {@link Position#ZERO} if none is known. */
+    public Position replacedThrough() {
+        return replaces ? Position.before(createdMs + 1) : Position.ZERO;
     }
 
     /** The same revision, as an older server would write it. */
@@ -324,6 +368,7 @@ public record StreamRecord(
         int eventsFormat;
         List<StoredLoss> losses = List.of();
         Erasure erasure = Erasure.NONE;
+        boolean replaces;
 
         /** Begins with a managed stream that was never changed. */
         Builder(StreamId id, Map<Setting, ?> settings, long createdMs) {
@@ -345,6 +390,7 @@ public record StreamRecord(
             eventsFormat = from.eventsFormat;
             losses = from.losses;
             erasure = from.erasure;
+            replaces = from.replaces;
         }
 
         StreamRecord build(Consumer<Builder> change) {
@@ -362,7 +408,8 @@ public record StreamRecord(
                     afterLoss,
                     eventsFormat,
                     losses,
-                    erasure);
+                    erasure,
+                    replaces);
         }
     }
 }

@@ -955,6 +955,11 @@ public final class StreamDirectory implements Streams {
         }
     }
 
+    @Override
+    public Position replacedThrough(LiveStream stream) {
+        return ((KeeperStream) stream).record().replacedThrough();
+    }
+
     /** Puts settings into effect in memory, without storing them. */
     static void apply(KeeperStream stream, StreamSettings next) {
         stream.entry.apply(next);

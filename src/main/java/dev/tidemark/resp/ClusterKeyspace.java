@@ -17,7 +17,10 @@ import java.util.function.Function;
 
 /** The {@link Keyspace} of a cluster. Every look-up is a call to a shard, so a stream may be on any node, or spread over several. */
 public record ClusterKeyspace(
-        Reads reads, StreamNames names, Function<StreamName, Future<NavigableSet<Position>>> blanksOf)
+        Reads reads,
+        StreamNames names,
+        Function<StreamName, Future<NavigableSet<Position>>> blanksOf,
+        Function<StreamName, Future<Position>> replacedThroughOf)
         implements Keyspace {
     private static final SubscribeRequest FROM_NOW =
             SubscribeRequest.startingAfter("latest", View.SEALED, SubscribeRequest.Slow.SKIP);
@@ -48,6 +51,11 @@ public record ClusterKeyspace(
     @Override
     public Future<NavigableSet<Position>> blanks(StreamName name) {
         return blanksOf.apply(name);
+    }
+
+    @Override
+    public Future<Position> replacedThrough(StreamName name) {
+        return replacedThroughOf.apply(name);
     }
 
     @Override

@@ -94,6 +94,12 @@ public final class ServerKeyspace implements Keyspace, StreamNames {
     }
 
     @Override
+    public Future<Position> replacedThrough(StreamName name) {
+        LiveStream stream = find(name);
+        return Future.succeededFuture(stream == null ? Position.ZERO : streams.replacedThrough(stream));
+    }
+
+    @Override
     public boolean mayHaveMore(StreamName name, Position after) {
         LiveStream stream = find(name);
         if (stream == null) {

@@ -128,7 +128,8 @@ final class NodeListeners implements ClusterNode.Listeners {
         Keyspace keyspace = new ClusterKeyspace(
                 parts.backend().reads().asStored(),
                 parts.names(),
-                Objects.requireNonNull(parts.backend().spreading()).map()::blanks);
+                Objects.requireNonNull(parts.backend().spreading()).map()::blanks,
+                Objects.requireNonNull(parts.backend().spreading()).map()::replacedThrough);
         return edges.deployResp(
                         configuration.get(ConfigurationKey.KEEPERS), parts.backend(), parts.writes(), keyspace, options)
                 .recover(failure -> portTaken(options.host(), options.port(), "--resp-port", failure));

@@ -109,6 +109,12 @@ public final class SpreadMap {
         hints.remove(name);
     }
 
+    /** See {@link StreamRecord#replacedThrough}; {@link Position#ZERO} if there is no such stream. */
+    public Future<Position> replacedThrough(StreamName name) {
+        return ports.record(shardOf(name, 0), name)
+                .map(head -> head.map(StreamRecord::replacedThrough).orElse(Position.ZERO));
+    }
+
     /** The ids of the events that were erased one by one in any stream, from the records of all its members. Empty if there is no such stream. */
     public Future<NavigableSet<Position>> blanks(StreamName name) {
         return ports.record(shardOf(name, 0), name).compose(head -> {

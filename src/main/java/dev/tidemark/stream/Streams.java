@@ -177,6 +177,11 @@ public interface Streams {
         return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be adopted here"));
     }
 
+    /** The last position that a deleted stream of the same name may have had; {@link Position#ZERO} if none is known. */
+    default Position replacedThrough(LiveStream stream) {
+        return Position.ZERO;
+    }
+
     /**
      * The result of {@link #put}.
      *

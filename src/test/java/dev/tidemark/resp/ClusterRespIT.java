@@ -342,4 +342,15 @@ class ClusterRespIT {
             }
         }
     }
+
+    @Test
+    void aReaderOfADeletedStreamGetsAGapAtEachNode() throws IOException {
+        for (int port : PORTS) {
+            try (RespSocket client = new RespSocket(port)) {
+                String stream = "replaced-" + port;
+                RespErasedIT.readOfAReplacedStream(client, stream);
+                client.line("DEL " + stream);
+            }
+        }
+    }
 }

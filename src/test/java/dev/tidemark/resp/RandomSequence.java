@@ -45,6 +45,8 @@ final class RandomSequence {
     /** False once a command has moved a group in a way that Redis's counts of entries don't follow. */
     private boolean redisCounts = true;
 
+    private boolean hasDeleted;
+
     private int commands;
 
     /** Erases the event of a key and an id in Tidemark; null for a sequence without erasures. */
@@ -151,6 +153,11 @@ final class RandomSequence {
 
     private void compare(List<String> words, String expected, String actual) throws IOException {
         redisCounts &= !words.contains("LASTID") && !words.contains("ENTRIESREAD");
+        hasDeleted |= words.get(0).equals("DEL");
+        if (hasDeleted && actual.contains("-GAP ") && List.of("XREAD", "EXEC").contains(words.get(0))) {
+            // Redis lets a reader of a deleted stream pass into the next one unaware.
+            return;
+        }
         boolean hasPlaces = eraser != null && words.get(0).equals("XINFO");
         assertEquals(
                 withoutTimes(

@@ -250,6 +250,44 @@ class RespErasedIT {
         assertEquals(ids.subList(2, 3), ids(ours.line(read)));
     }
 
+    /** Deletes a stream with an unread entry, and creates it again. Returns a read from before that entry. */
+    static String readOfAReplacedStream(RespSocket client, String stream) throws IOException {
+        String first = ids(client.line("XADD " + stream + " * n read")).get(0);
+        String read = "XREAD STREAMS " + stream + " " + first;
+        String unread = ids(client.line("XADD " + stream + " * n unread")).get(0);
+        // No stream of that name was deleted, so any old id is a mere time.
+        assertEquals(List.of(first, unread), ids(client.line("XREAD STREAMS " + stream + " 1750000000000")));
+        client.line("DEL " + stream);
+        List<String> fresh = ids(client.line("XADD " + stream + " * n new"));
+
+        String gap = client.line(read);
+        assertTrue(gap.startsWith("-GAP entries are missing behind " + first), gap);
+        String resumed = gap.strip().replaceFirst(".*go on after ", "");
+        assertEquals(fresh, ids(client.line("XREAD STREAMS " + stream + " " + resumed)));
+        assertEquals(fresh, ids(client.line("XREAD STREAMS " + stream + " 0")));
+        assertEquals(fresh, ids(client.line("XRANGE " + stream + " " + first + " +")));
+        return read;
+    }
+
+    @Test
+    void aReaderOfADeletedStreamGetsAGapInTheNextOneOfItsName() throws IOException {
+        String read = readOfAReplacedStream(ours, "replaced");
+        SERVER.killAndRestart();
+        assertGap(read);
+    }
+
+    @Test
+    void aReaderContinuesInACopyWithTheSameIds() throws IOException {
+        List<String> ids = List.of("1750000000001-0", "1750000000002-0");
+        for (int copy = 0; copy < 2; copy++) {
+            ours.line("DEL copied");
+            for (String id : ids) {
+                assertEquals(List.of(id), ids(ours.line("XADD copied " + id + " n 1")));
+            }
+        }
+        assertEquals(ids.subList(1, 2), ids(ours.line("XREAD STREAMS copied " + ids.get(0))));
+    }
+
     @Test
     void aGroupLearnsThatItsUnreadEntriesWereErased() throws IOException {
         addToBoth("unread", 3, "v");

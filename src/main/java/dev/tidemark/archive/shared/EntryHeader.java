@@ -135,7 +135,8 @@ record EntryHeader(
                 record.afterLoss(),
                 record.eventsFormat(),
                 record.losses(),
-                record.erasure());
+                record.erasure(),
+                record.replaces());
         return new EntryHeader(
                 kind,
                 name,
@@ -199,7 +200,8 @@ record EntryHeader(
                 template.afterLoss(),
                 template.eventsFormat(),
                 template.losses(),
-                template.erasure());
+                template.erasure(),
+                template.replaces());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 

@@ -29,6 +29,9 @@ final class EntryRange {
     /** Bytes of events that all ranges of one reply may keep. */
     private static final long KEPT_BYTES_MAX = 512 << 10;
 
+    /** An entry with a higher ordinal isn't taken for a stream's first. That spares most reads in a cluster a call. */
+    private static final long FIRST_ORDINAL_MAX = 16;
+
     /**
      * Rules for all ranges.
      *
@@ -59,6 +62,11 @@ final class EntryRange {
     private @Nullable Position last;
     /** The gap at which the reply ends; null while there is none. */
     private @Nullable Gap gap;
+
+    /** The lowest event of the first page that had any. */
+    private Position first = Position.ZERO;
+
+    private long firstOrdinal;
 
     private long count;
     private long written;
@@ -127,6 +135,10 @@ final class EntryRange {
         if (events.isEmpty()) {
             return;
         }
+        if (count == 0) {
+            first = events.get(0).first();
+            firstOrdinal = events.get(0).chunk().ordinal(events.get(0).from());
+        }
         count += Slice.count(events);
         last = last(events);
         long bytes = Slice.jsonBytes(events);
@@ -151,6 +163,35 @@ final class EntryRange {
     }
 
     // ---- gaps
+
+    /**
+     * Fails a counted, ascending range whose reader comes from a deleted stream of the same name: its id is older than
+     * the stream, and than all its events. Redis's ids don't name their stream, as cursors do.
+     */
+    Future<EntryRange> unlessReplaced(Keyspace keyspace) {
+        Position after = range.after();
+        if (rules.passesGaps
+                || isEmpty()
+                || after.equals(Position.ZERO)
+                || firstOrdinal > FIRST_ORDINAL_MAX
+                || !after.isBefore(first.previous())) {
+            return Future.succeededFuture(this);
+        }
+        Gap reset = new Gap(after, first.previous(), Gap.Reason.RESET);
+        return keyspace.replacedThrough(name)
+                .compose(through -> after.isAfter(through) || reply.client.gaps.has(name, range, reset)
+                        ? Future.succeededFuture(this)
+                        : new EntryRange(
+                                        reply,
+                                        new Rules(rules.scans, rules.entriesMax, true),
+                                        new PageBudget(),
+                                        name,
+                                        new PositionRange(Position.ZERO, after, 1, true))
+                                .counted()
+                                .compose(earlier -> earlier.isEmpty()
+                                        ? Future.failedFuture(new GapErrors.AtGap(name, range, reset))
+                                        : Future.succeededFuture(this)));
+    }
 
     /**
      * Returns a page's events up to the end of the gap that ends first. That includes the events inside the gap, because a client that continues after the gap

@@ -22,6 +22,9 @@ public interface Keyspace {
     /** The ids of the events that were erased one by one. Empty if there is no such stream. */
     Future<NavigableSet<Position>> blanks(StreamName name);
 
+    /** The last position that a deleted stream of this name may have had; {@link Position#ZERO} if none is known. */
+    Future<Position> replacedThrough(StreamName name);
+
     /** False if it is known without a read that nothing lies above a position. */
     boolean mayHaveMore(StreamName name, Position after);
 

@@ -147,13 +147,20 @@ final class ReadCommand {
                         new PositionRange(after, Position.MAX, key.wantsLast ? 1 : limit(), key.wantsLast);
                 EntryRange behind =
                         new EntryRange(reply, key.wantsLast ? ports.passingGaps() : ports.rules(), budget, name, range);
-                reply.on(outlasting(key, behind.counted().map(counted -> !counted.isEmpty())), done, has -> {
-                    if (has) {
-                        found.add(key);
-                        entries.add(behind);
-                    }
-                    next(next, () -> poll(next, budget, found, entries));
-                });
+                reply.on(
+                        outlasting(
+                                key,
+                                behind.counted()
+                                        .compose(counted -> counted.unlessReplaced(ports.keyspace()))
+                                        .map(counted -> !counted.isEmpty())),
+                        done,
+                        has -> {
+                            if (has) {
+                                found.add(key);
+                                entries.add(behind);
+                            }
+                            next(next, () -> poll(next, budget, found, entries));
+                        });
                 return;
             }
         }
