@@ -273,10 +273,13 @@ cluster:
   uploads_per_minute: none
   # A node that has been silent for so long loses its shards to others. 500ms to 1m. One that was killed loses them sooner.
   dead_after: 2500ms
-  # false: a take-over from a silent node, a shard after a restart or failover of Redis, and appends that a replica lacks wait until
+  # false: a take-over from a silent or dead node, a shard after a restart or failover of Redis, and appends that a replica lacks wait until
   # object storage responds.
   # true: they go on without it. If Redis then forgets a take-over, or has two primaries, acknowledged events can be lost without a gap.
   unsafe_takeover: false
+  # A node is refused if its streams.defaults have a lower archive_max_age or archive_max_bytes than the cluster's.
+  # Raise this number on all nodes to lower such a limit. 0 to 1000000.
+  defaults_revision: 0
   # Longest wait of a request for a stream that has no owner at the moment. 0s to 1m.
   hold: 5s
 

@@ -9,7 +9,9 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A cluster has a random id. Redis holds that id, and the tier holds <i>claims</i>: objects named
  * <code>cluster/&lt;random&gt;.json</code>, each with the id, the settings and the address of Redis. There are several
- * claims if nodes first started at the same time, or if Redis has had several addresses. The constructor finds one of
+ * claims if nodes first started at the same time, if Redis has had several addresses, or if the {@link DefaultLimits} have changed. The constructor finds one of
  * these cases:
  *
  * <ul>
@@ -49,6 +51,8 @@ public final class ClusterIdentity {
      */
     private int beganWithInClaims = 1;
 
+    /** The limits in the tier's claims. Those of release 0.7.0 and before have none. */
+    private final List<DefaultLimits> limits = new ArrayList<>();
     /** This node's settings, with the id that Redis has. */
     private final Claim node;
 
@@ -129,6 +133,7 @@ public final class ClusterIdentity {
     private @Nullable InitMarker read() throws IOException {
         InitMarker marker = null;
         claims.clear();
+        limits.clear();
         for (ObjectStore.Stored object : FormatMark.checked(store.list(FOLDER, "", Integer.MAX_VALUE))) {
             if (object.name().equals(InitMarker.NAME)) {
                 marker = InitMarker.read(store, object);
@@ -136,6 +141,9 @@ public final class ClusterIdentity {
                 JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
                         .toJsonObject();
                 beganWithInClaims = Math.max(beganWithInClaims, json.getInteger("began_with", 1));
+                if (json.getValue("defaults") instanceof JsonObject defaults) {
+                    limits.add(DefaultLimits.parse(defaults));
+                }
                 claims.put(
                         object.name(),
                         new Claim(
@@ -180,16 +188,27 @@ public final class ClusterIdentity {
         return isNew ? StoredFormat.LONG_FILES : beganWithInClaims;
     }
 
+    /** Throws if the node's limits would remove events that the cluster keeps. */
+    public void admit(DefaultLimits ofNode) {
+        DefaultLimits inForce = DefaultLimits.inForce(limits);
+        if (inForce != null) {
+            inForce.admit(ofNode);
+        }
+    }
+
     /**
-     * Stores the node's claim if it is missing, and returns the id to write to Redis. With a new Redis, the claims of
+     * Stores the node's claim if it is missing or changes the cluster's limits, and returns the id to write to Redis. With a new Redis, the claims of
      * the old one are deleted.
      *
      * @param data the node's directory, for a temporary file
      */
-    public String store(Path data) throws IOException {
+    public String store(Path data, DefaultLimits ofNode) throws IOException {
         String ours = id.isEmpty() ? UUID.randomUUID().toString() : id;
-        if (!claims.containsValue(new Claim(ours, node.name, node.shards, node.redis))) {
+        DefaultLimits before = DefaultLimits.inForce(limits);
+        DefaultLimits after = before == null ? ofNode : before.joinedWith(ofNode);
+        if (!claims.containsValue(new Claim(ours, node.name, node.shards, node.redis)) || !after.equals(before)) {
             JsonObject json = JsonObject.of("id", ours, "name", node.name, "shards", node.shards, "redis", node.redis);
+            json.put("defaults", after.toJson());
             if (beganWith() > 1) {
                 json.put("began_with", beganWith());
             }

@@ -376,6 +376,9 @@ public final class IdleStreams {
             LastAcknowledged.Stripe last = ids.acknowledged().of(stream.stripe(0));
             if (!ids.acknowledged().isExact()) {
                 last.setCertain(!isRegistered || ids.isCleanStart());
+            } else if (isRegistered && last.isCertain() && last.ordinal() < 0) {
+                // The stream was just waking or becoming idle, so it has no event beyond its archive.
+                last.acknowledged(Position.ZERO, 0);
             }
             // An unlisted stream was probably idle, and its opening may create the keys. But if its entry is marked as
             // uncertain, an earlier start found it awake. Missing keys may be a loss then, and creating them would hide

@@ -47,6 +47,11 @@ public interface LastAcknowledged {
 
         void setCertain(boolean is);
 
+        /** The time before which this stripe may have lost its newest events; 0 if no start has suspected that. */
+        default long lostBelowMs() {
+            return 0;
+        }
+
         /** Forgets the stripe of a stream that is deleted or idle. */
         void forget();
     }

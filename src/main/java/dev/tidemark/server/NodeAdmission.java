@@ -1,6 +1,7 @@
 package dev.tidemark.server;
 
 import dev.tidemark.cluster.ClusterIdentity;
+import dev.tidemark.cluster.DefaultLimits;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.redis.RedisAddress;
@@ -94,6 +95,8 @@ final class NodeAdmission {
      */
     private Future<String> identify(ClusterTable table, RedisAddress address, Supplier<Future<?>> agreed) {
         StoreUrl tier = StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL));
+        DefaultLimits limits = DefaultLimits.of(
+                configuration.get(ConfigurationKey.CLUSTER_DEFAULTS_REVISION), configuration.streamDefaults());
         return knownId(table, ATTEMPTS)
                 .map(known -> new ClusterIdentity.Claim(
                         known,
@@ -109,8 +112,11 @@ final class NodeAdmission {
                         ours,
                         configuration.start().takePrefix())))
                 .onSuccess(admitted -> beganWith = admitted.beganWith())
-                .compose(admitted -> agreed.get().map(admitted))
-                .compose(admitted -> inTier(() -> admitted.store(configuration.get(ConfigurationKey.DATA))))
+                .compose(admitted -> {
+                    admitted.admit(limits);
+                    return agreed.get().map(admitted);
+                })
+                .compose(admitted -> inTier(() -> admitted.store(configuration.get(ConfigurationKey.DATA), limits)))
                 .compose(table::identify);
     }
 

@@ -64,6 +64,14 @@ public final class ShardIds {
          */
         Future<String> redisRunId();
 
+        /** Fails with the reason while no ids may be reserved. */
+        default Future<Void> mayReserve() {
+            return Future.succeededFuture();
+        }
+
+        /** Called once the reservation file records a clean stop. Blocking I/O. */
+        default void stopped() {}
+
         /** Makes the reservation that was just written to the data directory available to the next owner. */
         Future<Void> keepReservation(AcknowledgedFile acknowledged);
 
@@ -152,6 +160,9 @@ public final class ShardIds {
     /** True if a crash of the machine, now or earlier, may have lost stored acknowledgements. */
     private final boolean lacksAcknowledgements;
 
+    /** True once this process has asked for its first reservation. */
+    private volatile boolean hasBegun;
+
     /** True once this process has stored its first reservation. */
     private volatile boolean hasReserved;
 
@@ -210,6 +221,10 @@ public final class ShardIds {
         if (before.doubtsAcknowledgements()) {
             store.marks().ifPresent(marks -> opened.listing().streams().forEach(this::addSlots));
             acknowledged.markAllUncertain();
+        }
+        if (RecoveredState.suspectsUncertainStripes(evidence)) {
+            LOG.warn("Redis has gone back: streams whose last acknowledgement is in doubt get a gap");
+            acknowledged.suspectUncertain(IdReservation.plausible(before.startMs(), clock.wallMs()));
         }
         lacksAcknowledgements =
                 before.doubtsAcknowledgements() || (!before.clean() && acknowledged.hasUncertainSlots());
@@ -309,8 +324,20 @@ public final class ShardIds {
      */
     Future<ShardIds> begin() {
         return store.fenceUploads(!before.doubt().isEmpty())
-                .onSuccess(done -> ids.begin())
+                .onSuccess(done -> beginIfAllowed())
                 .map(this);
+    }
+
+    private void beginIfAllowed() {
+        if (!hasBegun && mayReserve()) {
+            hasBegun = true;
+            ids.begin();
+        }
+    }
+
+    /** False while appends are refused; see {@link Store#mayReserve}. */
+    public boolean mayReserve() {
+        return store.mayReserve().succeeded();
     }
 
     /**
@@ -318,7 +345,10 @@ public final class ShardIds {
      * would suspect a loss.
      */
     Future<?> firstReservation() {
-        return Future.any(CallerContext.of(vertx).here(ids.firstAttempt()), vertx.timer(FIRST_MS_MAX));
+        beginIfAllowed();
+        return hasBegun
+                ? Future.any(CallerContext.of(vertx).here(ids.firstAttempt()), vertx.timer(FIRST_MS_MAX))
+                : Future.succeededFuture();
     }
 
     /** True if a crash of the machine may have lost the stored acknowledgements of unfolded events. */
@@ -346,6 +376,12 @@ public final class ShardIds {
      */
     void beginWork(BackgroundWork work, BooleanSupplier isCutOff) {
         store.beginWork(work, ids, isCutOff);
+        if (!hasBegun) {
+            work.every(BackgroundWork.OFTEN_MS, "no ids can be reserved", () -> {
+                beginIfAllowed();
+                return Future.succeededFuture();
+            });
+        }
         store.marks()
                 .ifPresent(marks -> work.every(ProgressMarks.BEAT_MS, "the reservation of ids can't be renewed", () -> {
                     // If events were acknowledged since the last write of the reservation file, write it again. That
@@ -419,7 +455,8 @@ public final class ShardIds {
      * @param startMs the time at which this process's ids and frontiers begin
      */
     private Future<Void> reserve(long highMs, long startMs) {
-        return redisAtRisk()
+        return store.mayReserve()
+                .compose(allowed -> redisAtRisk())
                 .compose(redisRun -> vertx.executeBlocking(Executors.callable(() -> {
                     file.write(before.running(highMs, startMs, redisRun), this::advance);
                     // Record the archives' newest event in the file of acknowledgements. After a restore, the next
@@ -453,6 +490,7 @@ public final class ShardIds {
         acknowledged.force();
         IdReservation.Stop stop = store.stop(ids, streams);
         file.write(before.stopped(ids, stop, opened.live().facts().runId()), this::advance);
+        store.stopped();
     }
 
     /** Writes the state of ids and frontiers to Redis, for the next owner. */

@@ -66,7 +66,7 @@ public final class TierOwner {
      * A file in the data directory with the id under which a single server has owned a tier. It outlasts the claim,
      * which later owners remove.
      */
-    private static final String OWNED = "tier-owner";
+    static final String OWNED = "tier-owner";
 
     /** Number of the newest claims that are kept, for troubleshooting and for the {@link EndsAfterLoss}. */
     static final int CLAIMS_KEPT = 8;
@@ -135,7 +135,13 @@ public final class TierOwner {
 
     /** True if the last owner of a store was the single server whose data directory has this id. */
     public static boolean wasLastOwnedBy(ObjectStore store, String id) throws IOException {
-        return lastOwner(claims(store)).endsWith("_" + id);
+        return lastServer(store).equals(id);
+    }
+
+    /** The id of the data directory of the single server that has last owned a store; empty if none has. */
+    public static String lastServer(ObjectStore store) throws IOException {
+        String claim = lastOwner(claims(store));
+        return claim.substring(claim.indexOf('_') + 1);
     }
 
     /** The name of the newest claim that isn't the marker of a stop; empty if there is none. */
@@ -371,6 +377,12 @@ public final class TierOwner {
         String newest = listNewestClaim();
         if (!newest.equals(name)) {
             throw lostTo(newest);
+        }
+        if (!isOfCluster()) {
+            if (!Files.exists(data.resolve(OWNED))) {
+                Disk.replace(data.resolve(OWNED), server + "\n", true);
+            }
+            StandingMark.expect(data);
         }
         store.putText(after(name, server(STOPPED)), mark.format(), data.resolve("owner.part"));
     }

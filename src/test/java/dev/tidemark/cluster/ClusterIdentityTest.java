@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.cluster.ClusterIdentity.Claim;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.tier.DirectoryStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClusterIdentityTest {
+    private static final DefaultLimits LIMITS = DefaultLimits.of(0, StreamSettings.DEFAULT);
+
     @TempDir
     Path dir;
 
@@ -26,7 +29,7 @@ class ClusterIdentityTest {
 
     @CanIgnoreReturnValue
     private String start(String id, String redis) throws IOException {
-        return admit(node(id, redis), false).store(dir);
+        return admit(node(id, redis), false).store(dir, LIMITS);
     }
 
     @Test
@@ -39,7 +42,7 @@ class ClusterIdentityTest {
     @Test
     void ofNodesThatBeginTogetherAnyMayWinInRedis() throws IOException {
         ClusterIdentity slow = admit(node("", "here"), false);
-        for (String id : List.of(start("", "here"), slow.store(dir))) {
+        for (String id : List.of(start("", "here"), slow.store(dir, LIMITS))) {
             assertEquals(id, start(id, "here"));
         }
     }
@@ -48,7 +51,7 @@ class ClusterIdentityTest {
     void anEmptyRedisElsewhereNeedsTheOperatorsWordAndReplacesTheOldOne() throws IOException {
         String old = start("", "here");
         assertThrows(IllegalStateException.class, () -> start("", "there"));
-        start(admit(node("", "there"), true).store(dir), "there");
+        start(admit(node("", "there"), true).store(dir, LIMITS), "there");
         assertThrows(IllegalStateException.class, () -> start(old, "here"));
         assertThrows(IllegalStateException.class, () -> start("", "here"));
     }

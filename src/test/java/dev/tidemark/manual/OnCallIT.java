@@ -220,11 +220,6 @@ class OnCallIT {
                 .with(Map.of("TIDEMARK_CLUSTER_HOLD", "1s"))) {
             ServerProcess owner = cluster.node("node-1");
             await().until(() -> owner.api().append("orders", List.of("1")).status() == 201);
-            await("an interim owner could follow")
-                    .until(() -> cluster.singleRedis()
-                            .ask("HGET", "{tidemark.0}:ends", "")
-                            .toString()
-                            .matches("\\[\\d.*"));
             ServerProcess second = cluster.node("node-2");
             Api other = second.api();
             await().until(() -> other.get("/health/settled").status() == 200);
@@ -232,16 +227,15 @@ class OnCallIT {
             cluster.takeTier();
             Signals.send("STOP", pid);
             try {
-                run("TIDEMARK_URL=" + second.url() + " PID_OF_NODE_1=" + pid);
+                run("TIDEMARK_URL=" + second.url());
                 await().until(() -> other.get("/health/ready").text().contains("wait for object storage"));
 
                 reader.follow(section("A shard has no owner"));
-
-                await().until(() -> other.append("orders", List.of("2")).status() == 201);
             } finally {
-                owner.kill();
                 cluster.returnTier();
+                owner.kill();
             }
+            await().until(() -> other.append("orders", List.of("2")).status() == 201);
             await().ignoreExceptions()
                     .until(() -> other.payloads(Api.stream("orders") + "/events"), List.of("1", "2")::equals);
         }

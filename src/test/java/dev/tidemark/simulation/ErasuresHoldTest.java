@@ -131,7 +131,9 @@ class ErasuresHoldTest {
             assertFails(Problem.Kind.UNAVAILABLE, () -> s.delete("s"));
             assertFalse(s.has("s"));
             s.run(20_000);
-            if (isKilled) {
+            if (isKilled && kind == Plan.Kind.CLUSTER) {
+                s.killAndStartInterim();
+            } else if (isKilled) {
                 s.killAndStart();
             }
             // Clients take a 404 for success.

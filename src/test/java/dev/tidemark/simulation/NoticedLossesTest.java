@@ -6,14 +6,18 @@ import static dev.tidemark.simulation.LossSteps.isSilent;
 import static dev.tidemark.simulation.LossSteps.recover;
 import static dev.tidemark.simulation.LossSteps.tryAppend;
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.simulation.machine.World;
@@ -242,6 +246,75 @@ class NoticedLossesTest {
             List<Gap> gaps = s.read("s").gaps();
             s.killAndStart();
             assertEquals(gaps, s.read("s").gaps());
+        });
+    }
+
+    // ---- the mark of a clean stop
+
+    @ParameterizedTest
+    @CsvSource({
+        "none, archive.young_bytes=none",
+        "kill, archive.young_bytes=none",
+        "stop, archive.young_bytes=none",
+        "none, archive.young_bytes=2KiB",
+        "kill, archive.young_bytes=2KiB"
+    })
+    void nothingIsAcknowledgedWhileTheMarkOfACleanStopMayStand(String restart, String young) throws Exception {
+        ShardScene.play(SERVER_WITH_TIER, young, s -> {
+            s.create("striped", Map.of("stripes", 2));
+            s.append("striped", "one");
+            begin(s);
+            s.stop();
+            s.world.failingRequestsPercent = 100;
+            s.start();
+            switch (restart) {
+                case "kill" -> s.killAndStart();
+                case "stop" -> s.stopAndStart();
+                default -> {}
+            }
+
+            for (String stream : List.of("s", "striped", "new")) {
+                Problem refusal = assertThrows(Problem.class, () -> s.append(stream, "two"));
+                assertTrue(refusal.getMessage().contains("object storage"), refusal::getMessage);
+            }
+            s.assertWhole("s", "one");
+            s.assertWhole("striped", "one");
+            assertTrue(
+                    s.figures().tier().warning().contains("appends get 503"),
+                    s.figures().tier()::warning);
+
+            s.world.failingRequestsPercent = 0;
+            Position event = insist(s, s.site.owner, "s", 10_000);
+            assertNotNull(event);
+            s.kill();
+            s.startFromTier();
+            assertFalse(isSilent(s, "s", event));
+        });
+    }
+
+    /** A server that could leave no mark restarts during the same outage. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void withoutAMarkAppendsNeedNoTier(boolean isKilled) throws Exception {
+        ShardScene.play(SERVER_WITH_TIER, FOLDERS, s -> {
+            begin(s);
+            s.stopAndStart();
+            s.run(3_000);
+            s.world.failingRequestsPercent = 100;
+            if (isKilled) {
+                s.kill();
+            } else {
+                s.stop();
+            }
+            s.start();
+            s.stopAndStart();
+
+            Position event = s.append("s", "two");
+
+            s.kill();
+            s.world.failingRequestsPercent = 0;
+            s.startFromTier();
+            assertFalse(isSilent(s, "s", event));
         });
     }
 }

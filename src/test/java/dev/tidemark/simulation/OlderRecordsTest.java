@@ -36,6 +36,11 @@ class OlderRecordsTest {
 
     /** Archives a to d, erases a as history and c alone, stops, and puts back the record from before. */
     private static List<Position> eraseAndPutBack(ShardScene s) throws IOException {
+        return eraseAndPutBack(s, false);
+    }
+
+    /** @param losesTier true if the tier is unreachable from the last stop on */
+    private static List<Position> eraseAndPutBack(ShardScene s, boolean losesTier) throws IOException {
         List<Position> ids = s.appendAll("s", List.of("a", "b", "c", "d"), ProducerHeaders.NONE);
         s.fold("s");
         s.stop();
@@ -50,6 +55,7 @@ class OlderRecordsTest {
         s.start();
         s.call(backend -> backend.erasures().before(NAME, ErasingClient.text(ids.get(1))));
         erase(s, ids.get(2));
+        s.world.failingRequestsPercent = losesTier ? 100 : 0;
         s.stop();
         Files.writeString(s.directory().resolve(file), older);
         return ids;
@@ -154,7 +160,7 @@ class OlderRecordsTest {
     @Test
     void theErasuresOfBothRecordsHoldAfterAnOutageOfTheTier() throws Exception {
         play(SERVER_WITH_TIER, SETTINGS, s -> {
-            List<Position> ids = eraseAndPutBack(s);
+            List<Position> ids = eraseAndPutBack(s, true);
             removeCopies(s);
             s.world.failingRequestsPercent = 100;
             s.start();

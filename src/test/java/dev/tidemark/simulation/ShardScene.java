@@ -167,6 +167,14 @@ final class ShardScene extends ScriptedClient {
         start();
     }
 
+    /** Stops a single server while its tier is unreachable. It leaves no mark, so its next run takes appends without the tier. */
+    void stopWithoutMark() throws IOException {
+        int before = world.failingRequestsPercent;
+        world.failingRequestsPercent = 100;
+        stop();
+        world.failingRequestsPercent = before;
+    }
+
     void emptyRedis() {
         world.emptyRedis();
         model.lose(false);

@@ -80,7 +80,8 @@ class SpoiledCopiesTest {
     /** Leaves a directory and a Redis that lack the second event of {@code both}, and the stream {@code alice}. */
     private static void goBack(ShardScene server) throws IOException {
         server.archive("both", "first");
-        settleAndStop(server);
+        server.site.run(SETTLED_MS);
+        server.stopWithoutMark();
         DiskImage older = new DiskImage(server.directory());
         FakeLiveLog.Image redis = server.world.redis.image();
         server.start();
@@ -212,7 +213,8 @@ class SpoiledCopiesTest {
         run(true, "2KiB", server -> {
             server.archive("s", "the-damaged");
             server.archive("other", "x");
-            settleAndStop(server);
+            server.site.run(SETTLED_MS);
+            server.stopWithoutMark();
             assertTrue(DiskImage.damage(oldestFile(server, QUEUE), "the-damaged"));
             server.world.failingRequestsPercent = 100;
             server.start();
@@ -231,7 +233,8 @@ class SpoiledCopiesTest {
     void aBodyThatIsDamagedBeforeItsUploadComesFromTheEntriesThatItJoined() throws Exception {
         run(true, "2KiB", server -> {
             server.archive("s", "the-damaged");
-            settleAndStop(server);
+            server.site.run(SETTLED_MS);
+            server.stopWithoutMark();
             server.world.failingRequestsPercent = 100;
             server.start();
             compact(server);
@@ -468,9 +471,8 @@ class SpoiledCopiesTest {
     void theTierKeepsItsPartOfAMissingFileAndNamesTheRest(boolean hasNewerFile) throws Exception {
         run(true, "none", server -> {
             server.archive("s", "uploaded");
-            server.stop();
+            server.stopAndStart();
             server.world.failingRequestsPercent = 100;
-            server.start();
             server.archive("s", "only on the disk");
             Position lost = server.read("s").byId().lastKey();
             settleAndStop(server);

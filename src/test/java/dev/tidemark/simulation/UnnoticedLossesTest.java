@@ -181,32 +181,6 @@ class UnnoticedLossesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "clean stop", "no tier", "disk"})
-    void aServerRunsWithoutItsTierAndLosesItsDisk(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        ShardScene.play(SERVER_WITH_TIER, FOLDERS, s -> {
-            begin(s);
-            if (run.has("clean stop")) {
-                s.stop();
-            } else {
-                s.kill();
-            }
-            s.world.failingRequestsPercent = run.has("no tier") ? 100 : 0;
-            s.start();
-            Position event = s.append("s", "two");
-            s.run(3_000);
-            s.kill();
-            s.world.failingRequestsPercent = 0;
-            if (run.has("disk")) {
-                s.startFromTier();
-            } else {
-                s.start();
-            }
-            run.check(s, "s", event);
-        });
-    }
-
-    @ParameterizedTest
     @ValueSource(strings = {NOTHING, "option", "later append"})
     void aBackupIsRestoredWithAcceptLoss(String leftOut) throws Exception {
         Without run = new Without(leftOut);

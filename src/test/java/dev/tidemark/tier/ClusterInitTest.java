@@ -12,6 +12,7 @@ import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.cluster.ClusterIdentity;
+import dev.tidemark.cluster.DefaultLimits;
 import dev.tidemark.cluster.init.ClusterInit;
 import dev.tidemark.cluster.init.InitMarker;
 import dev.tidemark.cluster.init.InitMarker.State;
@@ -19,6 +20,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.support.Seed;
 import dev.tidemark.tier.backup.Backup;
@@ -167,7 +169,9 @@ class ClusterInitTest {
         assertEquals(before, contents(source));
 
         assertRefused("with 4 shards", () -> node(target, 12));
-        assertFalse(node(target, SHARDS).store(dir).isEmpty());
+        assertFalse(node(target, SHARDS)
+                .store(dir, DefaultLimits.of(0, StreamSettings.DEFAULT))
+                .isEmpty());
         assertEquals(List.of(), target.list(InitMarker.NAME));
         assertRefused("a cluster has used this tier", this::init);
     }

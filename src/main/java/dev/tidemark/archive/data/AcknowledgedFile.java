@@ -33,7 +33,7 @@ import java.util.TreeMap;
  *    0       the constant FORMAT                       the stripe's key; 0 if the slot is free
  *    8       the boot of the machine that wrote last   the entry id, as one number
  *   16       the newest entry id that has no slot      the entry's ordinal plus 1; 0 if unknown
- *   24       unused                                    1 if the slot is uncertain
+ *   24       unused                                    bit 0: uncertain; the others: the end of a suspected loss
  * </pre>
  *
  * <p>Any thread may ask for a slot. After that, only the stripe's keeper uses it.
@@ -175,6 +175,19 @@ public final class AcknowledgedFile implements AutoCloseable {
         slots.forEach((key, slot) -> new Slot(slot, key).setCertain(false));
     }
 
+    /** Records in each uncertain slot that its stripe may have lost its newest events before this time. Blocking I/O. */
+    public void suspectUncertain(long lostBelowMs) {
+        synchronized (this) {
+            slots.forEach((key, number) -> {
+                Slot slot = new Slot(number, key);
+                if (!slot.isCertain()) {
+                    slot.setDoubt(Math.max(slot.lostBelowMs(), lostBelowMs), false);
+                }
+            });
+        }
+        force();
+    }
+
     /** True if later acknowledgements may be missing in a slot. */
     public synchronized boolean hasUncertainSlots() {
         return slots.entrySet().stream().anyMatch(slot -> !new Slot(slot.getValue(), slot.getKey()).isCertain());
@@ -255,11 +268,20 @@ public final class AcknowledgedFile implements AutoCloseable {
 
         /** False if the slot is uncertain: later entries than {@link #entry} may have been acknowledged. */
         public boolean isCertain() {
-            return mapping.getLong(ordinalAt + Long.BYTES) == 0;
+            return (mapping.getLong(ordinalAt + Long.BYTES) & 1) == 0;
         }
 
         public void setCertain(boolean is) {
-            mapping.putLong(ordinalAt + Long.BYTES, is ? 0 : 1);
+            setDoubt(lostBelowMs(), is);
+        }
+
+        /** The time before which the stripe may have lost its newest events; 0 if no start has suspected that. */
+        public long lostBelowMs() {
+            return mapping.getLong(ordinalAt + Long.BYTES) >>> 1;
+        }
+
+        private void setDoubt(long lostBelowMs, boolean isCertain) {
+            mapping.putLong(ordinalAt + Long.BYTES, lostBelowMs << 1 | (isCertain ? 0 : 1));
         }
 
         /** Frees the slot of a stream that is deleted or has become idle. */
@@ -268,7 +290,7 @@ public final class AcknowledgedFile implements AutoCloseable {
                 if (slots.remove(key) != null) {
                     // Keep the stripe's newest entry in slot 0, so that newest() still covers this stream.
                     reached(mapping.getLong(entryAt));
-                    setCertain(true);
+                    setDoubt(0, true);
                     mapping.putLong(ordinalAt, 0);
                     mapping.putLong(entryAt, 0);
                     mapping.putLong(at(slot), 0);

@@ -441,6 +441,7 @@ public final class StripeOpening {
         // state, that holds for any event before this start.
         long suspectedMs =
                 Math.max(reservation.lostBelowMs(stream.record()), member == null ? 0 : member.lostBelowMs());
+        suspectedMs = Math.max(suspectedMs, acknowledged.lostBelowMs());
         return new StripeEvidence(
                 new Stripe(index, stream.stripes(), stream.isYoung(), stream.createdHere() || finish != null),
                 new Start(

@@ -104,6 +104,9 @@ public final class PrefixOwner {
 
     private volatile boolean closed;
 
+    /** See {@link #succeed}; empty if there is none. */
+    private volatile String succeeded = "";
+
     /** A witness outside Redis, which knows of a shard's later owners. */
     @FunctionalInterface
     public interface Witness {
@@ -201,6 +204,11 @@ public final class PrefixOwner {
     private String value(long claimed, String now) {
         return id + " " + token + "/" + claimed + "/" + now + " " + where
                 + (namesPredecessor ? " after=" + predecessor.epoch() : "");
+    }
+
+    /** Keeps the registry if the prefix is taken from this data directory, whose streams ours continues. */
+    public void succeed(String directory) {
+        succeeded = directory;
     }
 
     /** The number of a chosen owner; 0 if nobody chooses. */
@@ -318,7 +326,9 @@ public final class PrefixOwner {
             predecessor = new Predecessor(found.after, found.after == found.claim && found.beat.equals(STOPPED));
             namesPredecessor = isChosen();
             // The streams of another data directory would seem to be missing on our disk.
-            Future<?> ready = found.exists() && !found.id.equals(id) ? redis.forgetStreams() : Future.succeededFuture();
+            Future<?> ready = found.exists() && !found.id.equals(id) && !found.id.equals(succeeded)
+                    ? redis.forgetStreams()
+                    : Future.succeededFuture();
             return ready.compose(forgotten -> claim(found, redis)).compose(now -> replaceOthers(redis));
         });
     }

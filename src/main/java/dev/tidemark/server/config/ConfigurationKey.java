@@ -156,7 +156,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** {@code on} if a batch is one compressed entry in Redis; {@code auto} means that in our own Redis. */
     public static final ConfigurationKey<String> REDIS_PACK =
             key("redis.pack", ValueForm.choice("auto", "on", "off"), "auto");
-    /** {@code appendfsync} of the child Redis. Decides which failures an acknowledged event survives. */
+    /** {@code appendfsync} of the child Redis, and the weakest that is accepted of another. Decides which failures an acknowledged event survives. */
     public static final ConfigurationKey<String> REDIS_FSYNC =
             key("redis.fsync", ValueForm.choice("always", "everysec", "no"), "always");
     /** {@code maxmemory} of the child Redis. */
@@ -321,9 +321,12 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Silence of a node after which others take over its shards. */
     public static final ConfigurationKey<Long> CLUSTER_DEAD_AFTER =
             key("cluster.dead_after", ValueForm.duration("500ms", "1m"), "2500ms");
-    /** True if shards serve without the tier after a take-over from a silent node, and after a change of Redis. */
+    /** True if shards serve without the tier after a take-over from a silent or dead node, and after a change of Redis. */
     public static final ConfigurationKey<Boolean> CLUSTER_UNSAFE_TAKEOVER =
             key("cluster.unsafe_takeover", ValueForm.flag(), "false");
+    /** Rises when the operator lowers a limit of {@code streams.defaults} on purpose. */
+    public static final ConfigurationKey<Integer> CLUSTER_DEFAULTS_REVISION =
+            key("cluster.defaults_revision", ValueForm.count(0, 1_000_000), "0");
     /** Longest wait of a request for a stream that no node has at the moment. */
     public static final ConfigurationKey<Long> CLUSTER_HOLD = key("cluster.hold", ValueForm.duration("0s", "1m"), "5s");
 

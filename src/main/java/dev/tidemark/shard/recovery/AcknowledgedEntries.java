@@ -52,6 +52,11 @@ public record AcknowledgedEntries(AcknowledgedFile file, boolean isExact, Suppli
         }
 
         @Override
+        public long lostBelowMs() {
+            return slot.lostBelowMs();
+        }
+
+        @Override
         public void forget() {
             slot.free();
         }

@@ -105,6 +105,20 @@ public record RecoveredState(
         return new RecoveredState(startMs, false, IdReservation.Stop.NONE, 0, 0, false, "");
     }
 
+    /**
+     * True if the stored acknowledgements are exact except for some uncertain stripes, and Redis has gone back. Only
+     * those stripes may have lost events unnoticed. They must get their gap now, because this start overwrites the
+     * evidence in Redis.
+     */
+    public static boolean suspectsUncertainStripes(Evidence evidence) {
+        Reservation last = evidence.reserved().last();
+        return last != null
+                && !last.clean()
+                && evidence.acknowledged().isExact()
+                && evidence.acknowledged().hasDoubts()
+                && (evidence.copies().isRedisOlder() || evidence.redis().forgotYoung());
+    }
+
     // ---- the rules
 
     /** True if an owner has run that the reservation and the acknowledgements know nothing of. */
@@ -145,12 +159,7 @@ public record RecoveredState(
      */
     private static String doubt(Reservation left, Evidence evidence) {
         boolean ownDirectory = !evidence.reserved().isRestored();
-        // Exact acknowledgements are usually enough, with one exception. Some stripes are still uncertain from an
-        // earlier restart of the machine, and Redis has lost its list of awake streams. After one more restart, these
-        // streams would look like idle ones, and the doubt would be forgotten. So report the loss now.
-        boolean doubtsWouldEnd =
-                evidence.redis().forgotYoung() && evidence.acknowledged().hasDoubts();
-        if ((left.clean() && ownDirectory) || (evidence.acknowledged().isExact() && !doubtsWouldEnd)) {
+        if ((left.clean() && ownDirectory) || evidence.acknowledged().isExact()) {
             return "";
         }
         boolean hadAcknowledgements = ownDirectory && evidence.reserved().highestMs() > 0;
@@ -175,9 +184,7 @@ public record RecoveredState(
         if (evidence.copies().isDirectoryOlder()) {
             return Optional.of("the data directory is an older copy, because Redis knows of a later reservation");
         }
-        boolean areInDoubt =
-                !evidence.acknowledged().isExact() || evidence.acknowledged().hasDoubts();
-        return evidence.copies().isRedisOlder() && areInDoubt && !left.clean()
+        return evidence.copies().isRedisOlder() && !evidence.acknowledged().isExact() && !left.clean()
                 ? Optional.of("the machine was restarted, and Redis has gone back")
                 : Optional.empty();
     }

@@ -66,10 +66,15 @@ public record LiveLogParts(
      */
     public record OwnershipSettings(String url, long leaseMs, boolean isUnsafe) {}
 
-    /** Starts the server's own Redis, unless an external one is configured, and opens the live log. */
-    static Future<LiveLogParts> open(Machine machine, Options options, DataDirectory data) {
+    /**
+     * Starts the server's own Redis, unless an external one is configured, and opens the live log.
+     *
+     * @param predecessor see {@link PrefixOwner#succeed}
+     */
+    static Future<LiveLogParts> open(Machine machine, Options options, DataDirectory data, String predecessor) {
         Vertx vertx = machine.vertx();
         PrefixOwner owner = new PrefixOwner(data.id(), data.location(), 0);
+        owner.succeed(predecessor);
         if (options.address() != null) {
             return open(vertx, options, external(machine, options, owner));
         }

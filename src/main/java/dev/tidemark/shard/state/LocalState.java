@@ -35,6 +35,7 @@ import dev.tidemark.shard.storage.DiskStorage;
 import dev.tidemark.shard.storage.Storage;
 import dev.tidemark.shard.storage.TieredStorage;
 import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StandingMark;
 import dev.tidemark.tier.owner.UploadedQueue;
 import dev.tidemark.tier.sync.TierStart;
 import dev.tidemark.tier.sync.TierSync;
@@ -52,6 +53,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +69,18 @@ public final class LocalState implements ShardState {
     private final DeletedStreams deleted;
     private final @Nullable ProgressMarks marks;
 
-    private LocalState(Vertx vertx, OpenedState openedState, DeletedStreams deleted, @Nullable ProgressMarks marks) {
+    /** True once the tier is known to have no marker of a clean stop; see {@link StandingMark}. */
+    private volatile BooleanSupplier isUnmarked;
+
+    private volatile boolean hasTier;
+
+    private LocalState(
+            Vertx vertx,
+            OpenedState openedState,
+            DeletedStreams deleted,
+            @Nullable ProgressMarks marks,
+            boolean mayMarkStand) {
+        isUnmarked = () -> !mayMarkStand;
         this.marks = marks;
         this.deleted = deleted;
         formats = new FormatMarks(vertx, openedState.data()::mark);
@@ -78,9 +92,13 @@ public final class LocalState implements ShardState {
     public static Future<ShardState> open(Machine machine, ShardOptions options, DataDirectory data, StartSteps steps) {
         Vertx vertx = machine.vertx();
         DeletedStreams deleted = new DeletedStreams(vertx, data.deleted(machine.disk()));
+        AtomicBoolean mayMarkStand = new AtomicBoolean();
         return Future.succeededFuture()
                 .map(steps.next("fetching the streams from the tier"))
-                .compose(named -> fill(machine, options, data))
+                .compose(named -> vertx.executeBlocking(
+                        () -> options.tier() != null && !isNew(data) && StandingMark.isPossible(data), false))
+                .onSuccess(mayMarkStand::set)
+                .compose(known -> fill(machine, options, data))
                 .map(steps.next("waiting for Redis, and listing the streams on disk"))
                 .compose(filled -> {
                     // Created only now, because the records refer to their folder, which filling it from the tier
@@ -119,7 +137,9 @@ public final class LocalState implements ShardState {
                                                             onDisk.young().queue(),
                                                             archive.newest()))
                                             .map(onDisk));
-                    Future<LiveLogParts> live = LiveLogParts.open(machine, options.redis(), data)
+                    Future<String> predecessor = LostServer.find(machine, options, data);
+                    Future<LiveLogParts> live = predecessor
+                            .compose(lost -> LiveLogParts.open(machine, options.redis(), data, lost))
                             .onSuccess(opened -> steps.undoBy(opened::close));
                     // Once Redis runs too: create the keys of restored streams, and compare Redis's registry with the
                     // disk.
@@ -145,6 +165,9 @@ public final class LocalState implements ShardState {
                                 new ReturnedStreams(onDisk.queue())
                                         .search(folders.comparedWith(others).absent());
                                 young.addAll(takeYoung(others, onDisk.queue()));
+                                if (!predecessor.result().isEmpty()) {
+                                    folders = LostServer.addNewStreams(folders, others, onDisk.queue(), records);
+                                }
                                 return new OpenedState(
                                         data,
                                         live.result(),
@@ -157,8 +180,8 @@ public final class LocalState implements ShardState {
                                         new OpenedState.Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
                             }));
                 })
-                .compose(openedState ->
-                        compare(openedState, machine).map(marks -> new LocalState(vertx, openedState, deleted, marks)));
+                .compose(openedState -> compare(openedState, machine)
+                        .map(marks -> new LocalState(vertx, openedState, deleted, marks, mayMarkStand.get())));
     }
 
     /**
@@ -330,6 +353,21 @@ public final class LocalState implements ShardState {
     }
 
     @Override
+    public Future<Void> mayReserve() {
+        return isUnmarked.getAsBoolean()
+                ? Future.succeededFuture()
+                : Future.failedFuture("object storage must record this start first, because it may still say that it"
+                        + " has all events");
+    }
+
+    @Override
+    public void stopped() {
+        if (hasTier) {
+            StandingMark.note(openedState.data(), !isUnmarked.getAsBoolean());
+        }
+    }
+
+    @Override
     public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
         return vertx.executeBlocking(Executors.callable(acknowledged::force)).mapEmpty();
     }
@@ -366,6 +404,14 @@ public final class LocalState implements ShardState {
 
     @Override
     public Storage storage(Storage.Dependencies dependencies) {
-        return dependencies.options().tier() == null ? new DiskStorage(dependencies) : new TieredStorage(dependencies);
+        if (dependencies.options().tier() == null) {
+            return new DiskStorage(dependencies);
+        }
+        TieredStorage storage = new TieredStorage(dependencies);
+        hasTier = true;
+        if (!isUnmarked.getAsBoolean()) {
+            isUnmarked = storage.tier().orElseThrow()::isListed;
+        }
+        return storage;
     }
 }

@@ -471,8 +471,8 @@ public class TieredStorage extends DiskStorage {
         }
 
         @Override
-        public boolean wasAllFolded() {
-            return dependencies.ids().ids.isAllFolded();
+        public boolean awaitsClaim() {
+            return !dependencies.ids().mayReserve();
         }
 
         @Override

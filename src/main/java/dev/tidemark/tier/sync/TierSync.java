@@ -195,8 +195,8 @@ public final class TierSync {
 
         boolean isDiskFailing();
 
-        /** True if the previous owner stopped with everything folded. */
-        boolean wasAllFolded();
+        /** True while no ids may be reserved, because the tier may have the marker of a clean stop. */
+        boolean awaitsClaim();
 
         /** True if the archive accounts for every event that is known to be acknowledged. Blocking I/O. */
         boolean hasAllAcknowledged(LiveStream stream);
@@ -488,12 +488,8 @@ public final class TierSync {
         if (required && (!metrics().isReached() || metrics().isLagging())) {
             warning += "; until the tier has them (tier.required), nothing newer is trimmed, and Redis fills up";
         }
-        // The last clean stop has left a marker in the tier, which says that the tier has every event. This server's
-        // claim would invalidate the marker, but isn't stored yet. If the disk is lost now, a start from the tier
-        // trusts the marker, and reports no gap for the events since.
-        if (!warning.isEmpty() && !tier.upload.hasClaimed() && shard.wasAllFolded()) {
-            warning +=
-                    "; the tier doesn't know of this start, so a start from there may not announce newer events as lost";
+        if (!warning.isEmpty() && !tier.upload.hasClaimed() && shard.awaitsClaim()) {
+            warning += "; appends get 503 until the tier knows of this start";
         }
         StrayCopies known = strays;
         // Detect a data directory that was replaced by an older copy of itself. The tier then has an event that was

@@ -7,6 +7,7 @@ import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -22,6 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Redis doesn't sync always, and restarts with the files that it had some time before: its newest part is lost. */
 @Tag("failure-4")
@@ -127,5 +131,39 @@ class OlderRedisIT {
         assertEquals("lost", gap.getString("reason"));
         assertEquals(kept, gap.getString("from"));
         assertTrue(gap.getString("to").compareTo(lost) >= 0, gap::encode);
+    }
+
+    /** Redis is whole, and the tier is older: it has never heard of the newest stream. */
+    @Nightly
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "64KiB"})
+    void aNewServerOnTheTierKeepsTheStreamsThatOnlyRedisHas(String youngBytes) throws IOException {
+        Path tier = dir.resolve("tier");
+        Map<String, String> settings = new HashMap<>(LAZY);
+        settings.put("TIDEMARK_TIER_URL", tier.toUri().toString());
+        settings.put("TIDEMARK_ARCHIVE_YOUNG_BYTES", youngBytes);
+        settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + port);
+        server = ServerProcess.start(dir.resolve("lost"), settings);
+        assertEquals(201, server.api().append("old", numbers(1, 2)).status());
+        Files.move(tier, dir.resolve("away"));
+        Files.writeString(tier, "");
+        assertEquals(201, server.api().append("new", numbers(1, 3)).status());
+        server.kill();
+        Files.delete(tier);
+        Files.move(dir.resolve("away"), tier);
+
+        server = ServerProcess.start(dir.resolve("next"), settings, "--take-prefix");
+        assertEquals(201, server.api().append("new", numbers(4, 4)).status());
+        server.terminate();
+        server = ServerProcess.start(dir.resolve("next"), settings);
+
+        assertEquals(numbers(1, 2), payloadsBesideGaps("old"));
+        assertEquals(numbers(1, 4), payloadsBesideGaps("new"));
+    }
+
+    private List<String> payloadsBesideGaps(String stream) {
+        return server.api().get(Api.stream(stream) + "/events").json().getJsonArray("events").stream()
+                .map(event -> String.valueOf(((JsonObject) event).getValue("data")))
+                .toList();
     }
 }

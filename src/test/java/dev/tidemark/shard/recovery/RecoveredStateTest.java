@@ -146,7 +146,7 @@ class RecoveredStateTest {
     @CsvSource(delimiter = '|', textBlock = """
             # reservation | acks    | older     | start | lost below | last known | doubt
             killed       | exact    | Redis     | H     | 0     | true  |
-            killed       | in doubt | Redis     | H     | H     | true  | Redis has gone back
+            killed       | in doubt | Redis     | H     | 0     | true  |
             killed       | rebooted | Redis     | H     | H     | false | Redis has gone back
             replicated   | rebooted | Redis     | ahead | ahead | false | Redis has gone back
             stopped      | rebooted | Redis     | H     | 0     | false |
@@ -161,7 +161,7 @@ class RecoveredStateTest {
             String lostBelow,
             boolean lastIsKnown,
             String doubt) {
-        RecoveredState found = RecoveredState.of(new Evidence(
+        Evidence evidence = new Evidence(
                 RESERVATIONS.get(reservation),
                 ACKNOWLEDGEMENTS.get(acknowledgements),
                 LAST,
@@ -169,7 +169,9 @@ class RecoveredStateTest {
                 false,
                 Claims.NONE,
                 new Evidence.Copies(older.equals("Redis"), older.equals("directory"), 0),
-                NOW_MS));
+                NOW_MS);
+        RecoveredState found = RecoveredState.of(evidence);
+        assertEquals(acknowledgements.equals("in doubt"), RecoveredState.suspectsUncertainStripes(evidence));
         assertEquals(
                 List.of(TIMES.get(start), TIMES.get(lostBelow), lastIsKnown),
                 List.of(found.startMs(), found.lostBelowMs(), found.lastIsKnown()));
