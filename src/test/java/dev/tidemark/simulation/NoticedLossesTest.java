@@ -158,6 +158,23 @@ class NoticedLossesTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"archive.young_bytes=none", "archive.young_bytes=2KiB"})
+    void aSingleServerLosesItsDiskAndANewStreamThatItsReplicaLacks(String young) throws Exception {
+        ShardScene.play(withReplicas(0), SERVER_WITH_TIER, young + " redis.replicas=1", s -> {
+            begin(s);
+            s.world.refusedWrites = "put s/.*";
+            s.create("new", Map.of());
+            assertNull(tryAppend(s, s.site.owner, "new"));
+            s.world.refusedWrites = "";
+            Position event = insist(s, s.site.owner, "new", 10_000);
+            assertNotNull(event);
+            s.kill();
+            s.startFromTier();
+            assertFalse(isSilent(s, "new", event));
+        });
+    }
+
     // ---- two owners
 
     @Test

@@ -257,8 +257,12 @@ public final class Replicas {
      * operator may promote a spare, so that counts too, as do replicas that appends never wait for.
      */
     public boolean needWitness() {
-        return haveWitness()
-                && (isLagging() || areSurplus() || !excused.spares().isEmpty());
+        return haveWitness() && mayLackWrites();
+    }
+
+    /** True if a replica that can be promoted may lack acknowledged writes. */
+    public boolean mayLackWrites() {
+        return isLagging() || areSurplus() || !excused.spares().isEmpty();
     }
 
     /** True if one of several replicas that appends wait for was late within the last seconds. */

@@ -8,7 +8,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.StreamEnd;
-import dev.tidemark.keeper.Durability;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.TierRules;
@@ -79,25 +78,15 @@ public final class ClusterStorage extends TieredStorage {
         return tier.over(archive(stream.id()), stream, ends::shown);
     }
 
+    /** An interim owner knows only the events that the stream's end in Redis covers. */
     @Override
-    public Durability durability() {
-        return new Durability() {
-            /** An interim owner knows only the events that the stream's end in Redis covers. */
-            @Override
-            public Position through(LiveStream stream) {
-                return ends.trimmable(stream.id());
-            }
+    Position keptThrough(LiveStream stream) {
+        return ends.trimmable(stream.id());
+    }
 
-            @Override
-            public boolean mayLoseNewStreams() {
-                return dependencies.liveLog().replicas().needWitness();
-            }
-
-            @Override
-            public Future<?> keepCreation(LiveStream stream) {
-                return tier.keepCreation(stream);
-            }
-        };
+    @Override
+    boolean mayLoseNewStreams() {
+        return dependencies.liveLog().replicas().needWitness();
     }
 
     /** Waits for the upload, and then tries to write the stream's end, so that clients see the new watermark. */

@@ -13,6 +13,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.keeper.Durability;
 import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
@@ -130,7 +131,37 @@ public class TieredStorage extends DiskStorage {
         return folders.dropTombstone(stream);
     }
 
+    /** See {@link Durability#through}. */
+    Position keptThrough(LiveStream stream) {
+        return super.durability().through(stream);
+    }
+
+    /** See {@link Durability#mayLoseNewStreams}. */
+    boolean mayLoseNewStreams() {
+        return dependencies.liveLog().replicas().mayLackWrites();
+    }
+
     // ---- in addition to the disk
+
+    @Override
+    public Durability durability() {
+        return new Durability() {
+            @Override
+            public Position through(LiveStream stream) {
+                return keptThrough(stream);
+            }
+
+            @Override
+            public boolean mayLoseNewStreams() {
+                return TieredStorage.this.mayLoseNewStreams();
+            }
+
+            @Override
+            public Future<?> keepCreation(LiveStream stream) {
+                return tier.keepCreation(stream);
+            }
+        };
+    }
 
     @Override
     public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
