@@ -77,13 +77,9 @@ resp:
   #   refuse    an error, as for an unknown command
   #   ignore    report success, and keep the entries
   xdel: refuse
-  # An event that was erased by its id.
-  #   blank     an entry with the fields data and type
-  #   skip      no entry, as in Redis after XDEL; for frameworks
-  erased: blank
   # Without COUNT, XREAD returns at most so many entries of a stream, and XRANGE and XREVRANGE fail above. 1 to 100000000.
   entries_max: 100000
-  # The result of a read that begins at a gap.
+  # The result of a read that begins at a gap. A group gets the error once, unless this is continue.
   #   error     an error that names the id to continue after
   #   once      that error, but a repeat on the same connection skips the gap; for frameworks
   #   continue  skip the gap silently, as Redis does

@@ -236,9 +236,15 @@ class ReferenceTest {
                 ConfigurationKey.all().stream().map(ConfigurationKey::name).toList();
         Pattern setting =
                 Pattern.compile("`((?:adopt|auth|cluster|http|limits|memory|redis|resp|tier)\\.[a-z_.]+)[`:]");
+        // The notes on releases may name a setting that is gone.
+        String removed = Files.readString(Path.of("src/test/resources/releases/removed.txt"));
         List<String> unknown = Page.all().stream()
                 .filter(page -> !page.file().endsWith("ARCHITECTURE.md"))
-                .flatMap(page -> setting.matcher(page.prose()).results().map(found -> found.group(1)))
+                .flatMap(page -> setting.matcher(page.prose())
+                        .results()
+                        .map(found -> found.group(1))
+                        .filter(name -> !(page.file().toString().matches(".*(CHANGELOG|upgrading)[.]md")
+                                && removed.contains("\nsetting " + name + " "))))
                 .filter(name -> keys.stream().noneMatch(key -> key.equals(name) || key.startsWith(name + ".")))
                 .toList();
         assertEquals(List.of(), unknown);

@@ -111,9 +111,6 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Treatment of EXPIRE, PEXPIRE and PERSIST on a port that takes writes. */
     public static final ConfigurationKey<String> RESP_EXPIRE =
             key("resp.expire", ValueForm.choice("refuse", "ignore", "apply"), "refuse");
-    /** Form of an erased event for Redis clients: an entry with other fields, or none at all. */
-    public static final ConfigurationKey<String> RESP_ERASED =
-            key("resp.erased", ValueForm.choice("blank", "skip"), "blank");
     /** Treatment of XDEL on a port that takes writes. */
     public static final ConfigurationKey<String> RESP_XDEL =
             key("resp.xdel", ValueForm.choice("refuse", "ignore"), "refuse");
