@@ -2,6 +2,7 @@ package dev.tidemark.collect;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
@@ -55,7 +56,8 @@ final class Deletions {
         waiting.put(source, safe);
         noticed.remove(source);
         // A spread stream's head is deleted last, and stands for all members.
-        if (!source.record().followsAHead()) {
+        Membership member = source.membership();
+        if (member == null || member.isHead()) {
             unreported.add(source);
         }
         Runnable cancelNotice = loop.schedule(COPY_MS, () -> {

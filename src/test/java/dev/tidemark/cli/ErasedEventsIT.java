@@ -153,6 +153,24 @@ class ErasedEventsIT {
     }
 
     @Test
+    void theBlankOfACopyMatchesNoFilterAndStaysOneThroughAnImport() throws IOException {
+        assertEquals(201, api.put("all-users", "{\"collect\":\"users/\"}").status());
+        api.append("users/7", List.of("{\"secret\":1}", "{\"open\":2}"));
+        assertEquals(1, matches("all-users", "@.data.secret == 1").size());
+        String id = api.events(Api.stream("users/7") + "/events").get(0).getString("id");
+
+        run("erase", "users/7", "--id", id, "--yes");
+        run("import", "all-users-copy", export("all-users"));
+
+        for (String stream : List.of("all-users", "all-users-copy")) {
+            assertEquals(List.of(true, false), marks(stream));
+            assertEquals(List.of(), matches(stream, "@.data.secret == 1"));
+            assertEquals(1, matches(stream, "@.stream == 'users/7'").size());
+            assertFalse(run("read", stream).text().contains("secret"));
+        }
+    }
+
+    @Test
     void aDeletionNamesTheCollectionsThatKeepCopies() {
         assertEquals(201, api.put("all-€", "{\"collect\":\"orders/\"}").status());
         List.of("orders/1", "orders/2", "other/1", "other/2").forEach(stream -> api.append(stream, List.of("1")));

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.ErasedCopies;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -29,14 +30,18 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A requested erasure in a source covers the copies in its collections. A deletion and retention keep them. */
 class ErasedCopiesTest {
@@ -137,6 +142,42 @@ class ErasedCopiesTest {
             s.run(5_000);
             s.call(backend -> backend.erasures().before(SOURCE, text(last)));
             assertEquals("_ ".repeat(12_000) + "last", copies(s));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFullRecordRefusesUntilItsCopiesAreGone(boolean byAge) throws Exception {
+        play(SERVER, "", s -> {
+            collect(s);
+            append(s, "o/2", "old");
+            assertEquals("old", copies(s));
+            NavigableSet<Position> many = LongStream.rangeClosed(1, 10_000)
+                    .mapToObj(seq -> new Position(1, seq))
+                    .collect(Collectors.toCollection(TreeSet::new));
+            ErasedCopies full = ErasedCopies.of(
+                    s.kept("o/2").id().generation(),
+                    new ErasedCopies.Source(Position.ZERO, many, s.kept("all").newest()));
+            s.call(backend -> ((StreamDirectory) s.site.owner.shard().streams())
+                    .revise(s.kept("all"), erasure -> erasure.with(full, s.world.time.wallMs())));
+            s.run(600_000);
+            Position id = append(s, "o/1", "a").get(0);
+            assertEquals("old a", copies(s));
+
+            assertEquals(
+                    Problem.Kind.CONFLICT,
+                    assertThrows(Problem.class, () -> erase(s, id)).kind());
+            assertEquals(List.of("<<a>>"), s.read("o/1").events());
+
+            if (byAge) {
+                s.create("all", Map.of("event_max_age", "5m"));
+                s.run(60_000);
+            } else {
+                String second = text(s.read("all").byId().lastKey());
+                s.call(backend -> backend.erasures().before(ALL, second));
+            }
+            erase(s, id);
+            assertEquals("_", copies(s));
         });
     }
 

@@ -1,6 +1,7 @@
 package dev.tidemark.archive.data;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.runtime.OperatingSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -415,6 +416,11 @@ public final class DataDirectory implements AutoCloseable {
 
     public DeletedFile deleted(Disk disk) {
         return new DeletedFile(path.resolve("deleted"), disk, DeletedFile.KEPT);
+    }
+
+    /** Those of the generations that this directory's server has deleted. */
+    public Set<Generation> deletedAmong(Set<Generation> asked) {
+        return deleted(Disk.REAL).among(asked);
     }
 
     /** Opens the file of the newest acknowledged entries; the caller must close it. */

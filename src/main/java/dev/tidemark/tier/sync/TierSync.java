@@ -5,7 +5,6 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.QueueComparison;
 import dev.tidemark.archive.data.DataDirectory;
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.Erasure;
@@ -774,10 +773,9 @@ public final class TierSync {
 
     /** Buries the streams that this server has deleted while it ran without the tier, and takes them out of the set. */
     private void buryDeleted(Set<StreamObjects> suspects) throws IOException {
-        Set<Generation> deletedHere = data.deleted(Disk.REAL)
-                .among(suspects.stream()
-                        .flatMap(stream -> Stream.ofNullable(stream.generation()))
-                        .collect(Collectors.toSet()));
+        Set<Generation> deletedHere = data.deletedAmong(suspects.stream()
+                .flatMap(stream -> Stream.ofNullable(stream.generation()))
+                .collect(Collectors.toSet()));
         for (StreamObjects stream : suspects.stream()
                 .sorted(Comparator.comparing(StreamObjects::folder))
                 .toList()) {
