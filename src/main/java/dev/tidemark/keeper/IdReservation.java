@@ -329,6 +329,12 @@ public final class IdReservation {
         return first || stream.createdMs() < lostBelowMs(stream);
     }
 
+    /** See {@link LiveStream#downtimeEndMs}. The result lies below all later ids, even if the clock was ahead at that start. */
+    public long downtimeEndMs(long ms) {
+        long endMs = Math.min(store.downtimeEndMs(ms), Math.max(mintFromMs(), clock.wallMs()));
+        return ms < endMs ? endMs : 0;
+    }
+
     /** True if the predecessor stopped cleanly. */
     public boolean isCleanStart() {
         return cleanStart;
@@ -491,6 +497,11 @@ public final class IdReservation {
         /** True while a write waits for object storage. */
         default boolean waitsForTier() {
             return false;
+        }
+
+        /** The end of the time between two runs that contains a time; 0 if there is none. */
+        default long downtimeEndMs(long ms) {
+            return 0;
         }
 
         /** The highest limit that was ever stored; 0 if that is unknown. */

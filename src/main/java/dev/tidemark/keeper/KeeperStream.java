@@ -366,6 +366,12 @@ public final class KeeperStream implements LiveStream {
         });
     }
 
+    @Override
+    public long downtimeEndMs(long ms) {
+        KeeperLoop loop = stripes.get(0).loop;
+        return loop == null ? 0 : loop.reservation.downtimeEndMs(ms);
+    }
+
     /** False if another node may have taken over the shard. */
     @Override
     public boolean isOurs() {

@@ -97,6 +97,14 @@ public interface LiveStream {
         return Position.ZERO;
     }
 
+    /**
+     * The end of the server's downtime that contains a time; 0 if there is none. If the data directory is an older copy, the original may have
+     * acknowledged events then. Known while the stream is open.
+     */
+    default long downtimeEndMs(long ms) {
+        return 0;
+    }
+
     /** The highest position that this member was asked to reach: the newest event of its spread stream that the member knows of. */
     default Position reached() {
         return Position.ZERO;

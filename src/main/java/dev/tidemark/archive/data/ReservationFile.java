@@ -1,6 +1,7 @@
 package dev.tidemark.archive.data;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -76,6 +77,8 @@ public final class ReservationFile {
     private volatile @Nullable RetentionClock runClock;
 
     private volatile Map<Generation, Long> restoredAhead = Map.of();
+
+    private volatile Downtimes downtimes = Downtimes.NONE;
 
     ReservationFile(Path file) {
         this.file = file;
@@ -163,6 +166,7 @@ public final class ReservationFile {
             lastRunMs = json.getLong("last_run_ms", 0L);
             longPause = new LongPause(json.getLong("long_pause_ms", 0L), json.getLong("long_pause_since_ms", 0L));
             restoredAhead = restoredAhead(json.getJsonObject("restored_ahead", new JsonObject()));
+            downtimes = Downtimes.of(json.getJsonArray("downtimes", new JsonArray()));
             JsonObject marks = json.getJsonObject("progress", new JsonObject());
             progress = new Progress(marks.getLong("writes", 0L), marks.getLong("beat", 0L), marks.getLong("start", 0L));
             return new Reservation(
@@ -274,6 +278,21 @@ public final class ReservationFile {
         return restoredAhead.getOrDefault(stream, 0L);
     }
 
+    /**
+     * Records the time between the last run and this one, for each later write. The downtime begins before the last limit, because a copy of a
+     * running server's directory lacks the events up to that limit too.
+     */
+    public synchronized void addDowntime(Reservation last, long nowMs) {
+        if (!restored && last.highMs() > 0) {
+            downtimes = downtimes.with(last.highMs() - Limits.IDS_AHEAD_MS_MAX, Math.max(last.highMs(), nowMs));
+        }
+    }
+
+    /** The end of the downtime that contains a time; 0 if none does. Doesn't block; any thread. */
+    public long downtimeEndMs(long ms) {
+        return downtimes.endMs(ms);
+    }
+
     private static Map<Generation, Long> restoredAhead(JsonObject json) {
         Map<Generation, Long> streams = new HashMap<>();
         for (String name : json.fieldNames()) {
@@ -337,6 +356,10 @@ public final class ReservationFile {
         long runMs = runsAtMs();
         if (runMs != 0) {
             json.put("last_run_ms", runMs);
+        }
+        JsonArray between = downtimes.json();
+        if (!between.isEmpty()) {
+            json.put("downtimes", between);
         }
         if (!restoredAhead.isEmpty()) {
             Map<String, Object> streams = new TreeMap<>();

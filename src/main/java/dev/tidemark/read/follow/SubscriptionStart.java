@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.View;
+import dev.tidemark.read.merge.CheckedCursor;
 import dev.tidemark.read.merge.MergePage;
 import dev.tidemark.read.merge.RangeRead;
 import dev.tidemark.read.merge.ReadRange;
@@ -150,10 +151,10 @@ public record SubscriptionStart(
                     : Future.failedFuture(wrong);
         }
         // Refuse a cursor that is ahead of the stream. That can be judged only if the stream is open.
-        Future<Void> reached = snapshot.isOpen()
-                ? RangeRead.checkReached(source, snapshot, cursor.position())
-                : Future.succeededFuture();
-        return reached.map(v -> at(ReaderPosition.at(cursor), List.of()));
+        return !snapshot.isOpen()
+                ? Future.succeededFuture(at(ReaderPosition.at(cursor), List.of()))
+                : CheckedCursor.of(source, snapshot, ReaderPosition.at(cursor), Cursor.parseOrNull(after) != null)
+                        .map(start -> new SubscriptionStart(start.position(), false, List.of(), start.gap()));
     }
 
     /** The gap for a reader whose cursor belongs to an earlier stream of this name. */

@@ -15,6 +15,8 @@ import dev.tidemark.read.follow.LiveViewRead;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the range of a request page by page, up to the request's limit of events.
@@ -61,6 +63,9 @@ public final class RangeRead implements Reads.Scan {
 
     /** Number of events that the read may still return. */
     private long limit;
+
+    /** The gap of a {@link CheckedCursor}, until the first page has reported it. */
+    private @Nullable Gap firstGap;
 
     private RangeRead(
             StreamSource source,
@@ -148,16 +153,25 @@ public final class RangeRead implements Reads.Scan {
             if (opened && !snapshot.isOpen()) {
                 return start(source, request, range);
             }
-            Future<Void> reached = range.start() == ReadRange.Start.CURSOR && opened
-                    ? checkReached(source, snapshot, range.after())
-                    : Future.succeededFuture();
-            return reached.compose(v -> scan(source, snapshot, request, range));
+            if (range.start() != ReadRange.Start.CURSOR || !opened) {
+                return scan(source, snapshot, request, range, null);
+            }
+            String after = request.after();
+            boolean isIssued = !request.descending() && after != null && Cursor.parseOrNull(after) != null;
+            return CheckedCursor.of(source, snapshot, range.readerPosition(), isIssued)
+                    .compose(start -> scan(
+                            source,
+                            snapshot,
+                            request,
+                            new ReadRange(start.position(), range.through(), range.start()),
+                            start.gap()));
         });
     }
 
     private static Future<Reads.Scan> scan(
-            StreamSource source, StreamSnapshot snapshot, ReadRequest request, ReadRange range) {
-        Reads.Scan scan = of(source, snapshot, request, range);
+            StreamSource source, StreamSnapshot snapshot, ReadRequest request, ReadRange range, @Nullable Gap first) {
+        RangeRead scan = of(source, snapshot, request, range);
+        scan.firstGap = first;
         // Only a rising read from a cursor fails if its next events are gone, and only if it didn't ask to go on.
         boolean failsOnGap =
                 range.start() == ReadRange.Start.CURSOR && !request.descending() && !request.continueOnGap();
@@ -185,7 +199,9 @@ public final class RangeRead implements Reads.Scan {
                 Position.max(source.stream().reached(), source.stream().newIdsAbove()));
         // Accept the position if it isn't above the highest of these: the newest event, the position that a member of a
         // spread stream was asked to reach, the start of new ids since the opening, and the frontier.
-        if (source.generation().isAdopted() || !position.isAfter(Position.max(known, snapshot.frontier()))) {
+        if (source.generation().isAdopted()
+                || !position.isAfter(Position.max(known, snapshot.frontier()))
+                || CheckedCursor.isInGap(source.stream(), position)) {
             return Future.succeededFuture();
         }
         // The read fails in any case, and Redis decides how. If Redis has had an id that high, or can't be asked, the
@@ -317,6 +333,10 @@ public final class RangeRead implements Reads.Scan {
         List<Gap> gaps = visible.gaps().isEmpty()
                 ? visible.gaps()
                 : visible.gaps().stream().filter(this::canHoldEvents).toList();
+        if (firstGap != null) {
+            gaps = Stream.concat(Stream.of(firstGap), gaps.stream()).toList();
+            firstGap = null;
+        }
         return new ReadPage(
                 visible.events(), gaps, read.cursor(cursorMax), end, bounded, complete, source.takeSkipped());
     }
