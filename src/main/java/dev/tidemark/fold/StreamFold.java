@@ -92,6 +92,9 @@ final class StreamFold {
      * first in the queue, and doesn't wait for other streams to share its fsync.
      */
     private boolean isUrgent;
+
+    /** True if one of {@link #waitingForNext} has asked for an urgent fold. */
+    private boolean isNextUrgent;
     /** Slices that the stream may still fold before others have their turn. */
     private int slicesLeft = Integer.MAX_VALUE;
     /** True if the last cycle ended only because its turn was over. There is more to fold then. */
@@ -416,6 +419,7 @@ final class StreamFold {
     boolean await(Promise<Position> caller, boolean urgent) {
         boolean mustBeQueued = state == State.RESTING || (state == State.QUEUED && urgent && !isUrgent);
         isUrgent |= urgent;
+        isNextUrgent |= urgent && isRunning();
         (isRunning() ? waitingForNext : waiting).add(caller);
         if (urgent) {
             hurry();
@@ -453,7 +457,8 @@ final class StreamFold {
         List<Promise<Position>> served = takeAll(waiting);
         // Callers that came during the cycle may need newer events, so they get the next cycle.
         waiting.addAll(takeAll(waitingForNext));
-        isUrgent = false;
+        isUrgent = isNextUrgent;
+        isNextUrgent = false;
         return served;
     }
 

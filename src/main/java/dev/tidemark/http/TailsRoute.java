@@ -115,7 +115,7 @@ final class TailsRoute {
         exchange.countRetained(2 * exchange.request.bytesRead() + (long) Limits.STREAM_NAME_BYTES_MAX * names.size());
         ManyTails tails = new ManyTails(
                 backend.reads(),
-                new ManyTails.Query(names, cursors, n, view, bytesMax, caller::mayRead),
+                new ManyTails.Query(names, cursors, n, view, bytesMax, caller::mayRead, backend.spreading() != null),
                 exchange.peer.backPressure.clients(),
                 loop);
         exchange.on(tails.read(), page -> respond(page, listed));

@@ -63,6 +63,7 @@ public final class ManyTails {
      * @param n number of newest events of each stream
      * @param bytesMax as for {@link Reads#tail}
      * @param mayRead false for streams that the client has no right to; these are reported as not found
+     * @param callsOtherNodes false on a single server, whose reads may be slow, but all end by themselves
      */
     public record Query(
             List<StreamName> names,
@@ -70,7 +71,8 @@ public final class ManyTails {
             int n,
             View view,
             long bytesMax,
-            Predicate<StreamName> mayRead) {}
+            Predicate<StreamName> mayRead,
+            boolean callsOtherNodes) {}
 
     private final Reads reads;
     private final Query query;
@@ -191,8 +193,11 @@ public final class ManyTails {
             TailEntry entry = early.remove(next);
             if (entry == null) {
                 // The next entry isn't ready. Keep waiting for it, unless the page's time is up and the read has run
-                // for READ_TICKS. While memory is short, a read never counts as overdue.
-                if (!hasSpare || ticks < PAGE_TICKS || ticks - underWay.getOrDefault(next, ticks) < READ_TICKS) {
+                // for READ_TICKS. On a single server, or while memory is short, a read never counts as overdue.
+                if (!query.callsOtherNodes
+                        || !hasSpare
+                        || ticks < PAGE_TICKS
+                        || ticks - underWay.getOrDefault(next, ticks) < READ_TICKS) {
                     return;
                 }
                 StreamName name = query.names.get(next);

@@ -195,6 +195,9 @@ public final class ShardIds {
                 file.longPause(),
                 options.streams().pauseMsMax());
         file.setRunClock(retentionClock);
+        if (reserved.last() != null) {
+            file.addDowntime(reserved.last(), clock.wallMs());
+        }
         // Everything that is known of the previous owner. The fifth argument is hadStreams: streams that may have come
         // from a tier show that there was such an owner.
         Evidence evidence = new Evidence(
@@ -244,6 +247,11 @@ public final class ShardIds {
                     @Override
                     public boolean waitsForTier() {
                         return store.waitsForTier();
+                    }
+
+                    @Override
+                    public long downtimeEndMs(long ms) {
+                        return file.downtimeEndMs(ms);
                     }
 
                     @Override

@@ -1,6 +1,7 @@
 package dev.tidemark.fold;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,6 +23,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whose turn it is to be folded. */
 class FoldQueueTest {
@@ -116,5 +119,23 @@ class FoldQueueTest {
         assertEquals("s2", String.valueOf(Objects.requireNonNull(two.next()).stream));
         assertNull(two.next());
         assertEquals(2, two.takeAll().size());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,wanted", "false,old"})
+    void aCallerThatComesDuringACycleKeepsItsUrgency(boolean urgent, String first) {
+        StreamFold wanted = fold("wanted", 10);
+        assertTrue(wanted.await(Promise.promise(), !urgent));
+        queue.add(wanted);
+        assertEquals(wanted, queue.next());
+        queue.add(fold("old", 3_000));
+        assertFalse(wanted.await(Promise.promise(), urgent));
+
+        queue.ended();
+        assertEquals(1, wanted.end(true).size());
+        assertTrue(wanted.afterEnd());
+        queue.addAgain(wanted);
+
+        assertEquals(first, drain().get(0));
     }
 }

@@ -5,10 +5,12 @@ import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.ManyTails;
 import dev.tidemark.read.TailEntry;
@@ -30,7 +32,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ManyTailsTest {
     private static List<TailEntry> page(Owner via, Collection<String> names, Map<StreamName, String> cursors) {
         ManyTails.Query query = new ManyTails.Query(
-                names.stream().sorted().map(StreamName::new).toList(), cursors, 1, View.LIVE, 1 << 20, name -> true);
+                names.stream().sorted().map(StreamName::new).toList(),
+                cursors,
+                1,
+                View.LIVE,
+                1 << 20,
+                name -> true,
+                via instanceof Owner.OfNode);
         ClientMemory memory = via.machine.memory().clients;
         Future<List<TailEntry>> page = via.send(
                 backend -> new ManyTails(backend.reads(), query, memory, VertxLoops.of(Vertx.currentContext())).read());
@@ -125,6 +133,23 @@ class ManyTailsTest {
                                 : Problem.Kind.NOT_FOUND,
                         ((Problem) entry.failure()).kind());
             }
+        });
+    }
+
+    /** After a kill, each stream that was in use must be opened first. */
+    @Test
+    void aBusyServerFailsNoEntry() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS + " redis.command_timeout=1m", s -> {
+            List<String> names = List.of("a", "b", "c");
+            names.forEach(name -> s.append(name, "one"));
+            s.killAndStart();
+            s.site.trouble(60_000);
+            s.world.redis.holdReplies(FakeLiveLog.Command.FENCE);
+            s.world.time.after(8_000, s.world.redis::deliver);
+
+            TailEntry first = page(s.site.owner, names, Map.of()).get(0);
+
+            assertNull(first.failure());
         });
     }
 }
