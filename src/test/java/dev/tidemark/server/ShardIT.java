@@ -432,8 +432,8 @@ class ShardIT {
         Files.move(data.resolve("tier"), data.resolve("away"));
         assertEquals(
                 200, old.api.put("changed", "{\"archive_max_age\":\"30d\"}").status());
-        assertTrue(old.api.delete("gone").status() < 300);
-        assertTrue(old.api.delete("again").status() < 300);
+        assertEquals(503, old.api.delete("gone").status());
+        assertEquals(503, old.api.delete("again").status());
         assertEquals(201, old.api.append("again", List.of("2")).status());
         await(old.shards.stop(0, false));
         Files.move(data.resolve("away"), data.resolve("tier"));

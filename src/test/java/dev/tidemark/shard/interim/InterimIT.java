@@ -193,7 +193,7 @@ class InterimIT {
                 .header("Content-Type", "application/json")
                 .POST(HttpRequest.BodyPublishers.ofString("2")));
         assertEquals(202, stored.status(), stored::text);
-        assertEquals(204, next.delete("deleted").status());
+        assertEquals(503, next.delete("deleted").status());
         append(next, "deleted", "9");
         assertEquals(200, next.put("changed", "{\"live_max_events\":7}").status());
         List<String> all = List.of(

@@ -149,7 +149,7 @@ class ObjectStorageIT {
                             !new DirectoryStore(tier).list("s/gone/", "", 1).isEmpty());
             Files.move(tier, dir.resolve("away"));
             Files.createFile(tier);
-            assertEquals(204, server.api().delete("gone").status());
+            assertEquals(503, server.api().delete("gone").status());
             assertEquals(
                     201,
                     server.api().put(BUSY, "{\"archive_max_bytes\":\"1MiB\"}").status());
