@@ -88,7 +88,7 @@ final class Routes {
                 HttpMethod.POST);
         at("subscribe_many", "/v1/subscribe", follow::many, HttpMethod.GET, HttpMethod.POST);
         ofStream("event", Right.READ, "/events/[^/]*", compressed(this::event), HttpMethod.GET, HttpMethod.HEAD);
-        EraseRoutes erase = new EraseRoutes(backend.erasures(), clock);
+        EraseRoutes erase = new EraseRoutes(backend.erasures(), backend.reads(), clock);
         ofStream("erase", Right.MANAGE, "/events", erase::old, HttpMethod.DELETE);
         plain("erase_event", Right.MANAGE, "/events/[^/]*", erase::event, HttpMethod.DELETE);
         ofStream("counts", Right.READ, "/counts", new CountsRoute(backend)::handle, HttpMethod.GET, HttpMethod.HEAD);
