@@ -1,7 +1,5 @@
 package dev.tidemark.http;
 
-import dev.tidemark.read.Reads;
-import dev.tidemark.read.FutureIds;
 import dev.tidemark.erase.Erasures;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -9,6 +7,8 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.read.FutureIds;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
@@ -22,10 +22,10 @@ final class EraseRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(EraseRoutes.class);
     private final Erasures erasures;
     private final Reads reads;
-private final Clock clock;
+    private final Clock clock;
 
     EraseRoutes(Erasures erasures, Reads reads, Clock clock) {
-this.reads = reads;
+        this.reads = reads;
         this.erasures = erasures;
         this.clock = clock;
     }
@@ -41,7 +41,11 @@ this.reads = reads;
         if (before != null && toMs == null) {
             respond(exchange, name, "the events before " + before, erasures.before(name, before));
         } else if (before == null && toMs != null) {
-            respond(exchange, name, "the events before " + Instant.ofEpochMilli(toMs), checkIds(name, toMs).compose(right -> erasures.before(name, toMs)));
+            respond(
+                    exchange,
+                    name,
+                    "the events before " + Instant.ofEpochMilli(toMs),
+                    checkIds(name, toMs).compose(right -> erasures.before(name, toMs)));
         } else {
             throw Problem.badParameter(
                     "before",
@@ -50,13 +54,20 @@ this.reads = reads;
     }
 
     /** Refuses a time if events from before it may have later ids, and so would stay. */
-private Future<?> checkIds(StreamName name, long toMs) {
-return reads.seam(name).compose(seam -> FutureIds.hideFromMs(reads, name, seam, toMs, clock.wallMs()))
-.compose(hiddenMs -> hiddenMs == Long.MAX_VALUE ? Future.succeededFuture() : Future.failedFuture(new Problem(Problem.Kind.CONFLICT,
-"the newest ids of stream '" + name + "' are ahead of the clock, so a time would miss events; erase before an id. Nothing was erased")));
-}
+    private Future<?> checkIds(StreamName name, long toMs) {
+        return reads.seam(name)
+                .compose(seam -> FutureIds.hideFromMs(reads, name, seam, toMs, clock.wallMs()))
+                .compose(
+                        hiddenMs -> hiddenMs == Long.MAX_VALUE
+                                ? Future.succeededFuture()
+                                : Future.failedFuture(
+                                        new Problem(
+                                                Problem.Kind.CONFLICT,
+                                                "the newest ids of stream '" + name
+                                                        + "' are ahead of the clock, so a time would miss events; erase before an id. Nothing was erased")));
+    }
 
-void event(Exchange exchange, StreamName name) {
+    void event(Exchange exchange, StreamName name) {
         String path = exchange.target.path();
         String id = path.substring(path.lastIndexOf('/') + 1);
         respond(exchange, name, "event " + id, erasures.event(name, id));

@@ -204,9 +204,12 @@ class ClockIT {
                 api.get(Api.stream(PLAIN) + "/counts?to=" + (firstMs + 1))
                         .json()
                         .getBoolean("complete"));
-        Api.Answer erasure = api.send(api.request(Api.stream(PLAIN) + "/events?to=" + endMs).DELETE());
-assertEquals(409, erasure.status(), erasure::text);
-assertEquals( true, api.get(Api.stream("quiet") + "/events?to=" + endMs).json().getBoolean("complete"));
+        Api.Answer erasure =
+                api.send(api.request(Api.stream(PLAIN) + "/events?to=" + endMs).DELETE());
+        assertEquals(409, erasure.status(), erasure::text);
+        assertEquals(
+                true,
+                api.get(Api.stream("quiet") + "/events?to=" + endMs).json().getBoolean("complete"));
     }
 
     private long newestAt(String stream) {
