@@ -62,7 +62,13 @@ class SpoiledCopiesTest {
 
     private static void compact(ShardScene server) throws IOException {
         server.archive("passing", "x");
-        server.delete("passing");
+        if (server.world.failingRequestsPercent == 100 || !server.world.refusedWrites.isEmpty()) {
+            assertEquals(
+                    Problem.Kind.UNAVAILABLE,
+                    assertThrows(Problem.class, () -> server.delete("passing")).kind());
+        } else {
+            server.delete("passing");
+        }
         server.site.run(SETTLED_MS);
     }
 
@@ -620,7 +626,7 @@ class SpoiledCopiesTest {
     // ---- a tier that differs from the disk
 
     @Test
-    void healthNamesTheCopyOfAStreamThatWasDeletedWithoutTheTier() throws Exception {
+    void healthNamesTheCopyOfAStreamWhoseDeletionNothingProves() throws Exception {
         run(true, "2KiB", server -> {
             server.archive("deleted", "x".repeat(10_000));
             server.archive("kept", "x".repeat(10_000));
@@ -629,6 +635,7 @@ class SpoiledCopiesTest {
             server.start();
             server.delete("deleted");
             settleAndStop(server);
+            Files.delete(server.directory().resolve("deleted"));
             server.settings.put("tier.url", ShardScene.TIER);
             server.start();
             server.site.run(SETTLED_MS);

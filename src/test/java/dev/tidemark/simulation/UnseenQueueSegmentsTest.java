@@ -6,9 +6,11 @@ import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.tier.ContentList;
 import dev.tidemark.tier.StreamObjects;
@@ -216,7 +218,9 @@ class UnseenQueueSegmentsTest {
             s.world.failingRequestsPercent = 100;
             upload(s, "other", "1");
             s.run(30_000);
-            s.delete("known");
+            assertEquals(
+                    Problem.Kind.UNAVAILABLE,
+                    assertThrows(Problem.class, () -> s.delete("known")).kind());
             s.world.failingRequestsPercent = 0;
             s.run(120_000);
 
