@@ -7,7 +7,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
-import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -23,7 +22,7 @@ record NodeScene(ShardScene shards, World world, Site site, Writers writers, Rea
     }
 
     static void play(String settings, Script script) throws Exception {
-        play(Seeds.newWorld(Seed.value()), settings, script);
+        play(ShardScene.newWorld(settings), settings, script);
     }
 
     static void play(World world, String settings, Script script) throws Exception {

@@ -28,6 +28,8 @@ class RefusedFormatsTest {
 
     private static void assertBeginsOnlyWithRoom(ShardScene s, long freeBytes, Runnable write) throws IOException {
         s.archive("s", "1");
+        // The first fold begins the format of blocks in the background.
+        s.run(1_000);
         String before = idFile(s);
         s.world.freeBytes = freeBytes;
 

@@ -63,9 +63,14 @@ final class ShardScene extends ScriptedClient {
 
     /** @param settings such as {@code fold_max_lag=1s tier.max_lag=6s}; of two values the later counts */
     static void play(Plan.Kind kind, String settings, Script script) throws Exception {
+        play(newWorld(settings), kind, settings, script);
+    }
+
+    /** A world whose Redis has a replica only if the settings want one. */
+    static World newWorld(String settings) {
         World world = Seeds.newWorld(Seed.value());
         world.redis.replicas = settings.contains("redis.replicas") ? 1 : 0;
-        play(world, kind, settings, script);
+        return world;
     }
 
     static void play(World world, Plan.Kind kind, String settings, Script script) throws Exception {

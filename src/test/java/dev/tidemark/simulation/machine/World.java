@@ -117,6 +117,7 @@ public final class World {
             FakeLiveLog prefix = new FakeLiveLog();
             prefix.delayBy(time::overNetwork);
             prefix.onAppend = redis.onAppend;
+            prefix.replicas = redis.replicas;
             folders.put("shard-" + prefixes.size() + "/", new TreeMap<>());
             prefixes.add(prefix);
         }
