@@ -695,7 +695,7 @@ export async function aFollowerEndsAtAGapUnlessItTakesGaps({ append, eraseBefore
   const { first } = await append(stream, 2, { ...direct, finish: 'done' });
   await eraseBefore(stream, first, direct);
   const many = followMany(direct);
-  const add = (name, onEvent, { url, ...options }) => many.add(name, onEvent, options);
+  const add = (name, onEvent, { after, onState }) => many.add(name, onEvent, { after, onState });
   for (const [start, options] of [[follow, {}], [follow, { transport: 'sse', awaitHandler: true }], [add, {}]]) {
     const got = [];
     const follower = watch(start, stream, event => got.push(event.data), { url: direct.url, ...options, after: cursor });

@@ -1,4 +1,4 @@
-"""Programs that were written against the last release keep working. As a script, this prints the record of a release."""
+"""Programs written against the last release keep working. As a script, this prints the record of a release."""
 
 import inspect
 from pathlib import Path

@@ -109,7 +109,7 @@ public final class OfflineRestore {
             });
             RestoredLastRun.write(data, LastRunFile.read(backup));
             if (options.acceptsLoss && restore.lacksList()) {
-                notes.accept("--accept-loss has no effect, because any stream may lack its end");
+                notes.accept("--accept-loss removes no gap, because any stream may lack its end");
             } else if (options.acceptsLoss && restore.lacksQueueEntries()) {
                 notes.accept(
                         "--accept-loss removes no gap, because the shared queue is damaged, and may have held the end of any stream");

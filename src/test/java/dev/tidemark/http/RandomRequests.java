@@ -136,7 +136,7 @@ final class RandomRequests {
         if (choices != null) {
             return choices.getString(random.nextInt(choices.size()));
         }
-        return switch (schema.getString("type")) {
+        return switch (schema.getString("type", "string")) {
             case "integer" -> String.valueOf(schema.getInteger("minimum", 0) + random.nextInt(5));
             case "boolean" -> String.valueOf(random.nextBoolean());
             default ->

@@ -24,7 +24,9 @@ class UpgradeIT {
 
     static List<Path> releases() throws IOException {
         try (Stream<Path> files = Files.list(Path.of("src/test/resources/releases"))) {
-            return files.filter(Files::isRegularFile).sorted().toList();
+            return files.filter(file -> file.toString().endsWith(".tar.gz"))
+                    .sorted()
+                    .toList();
         }
     }
 

@@ -123,6 +123,7 @@ class RespEdgeIT {
         return switch (method) {
             case "find" -> arguments[0].equals(stream.name()) ? stream : null;
             case "list" -> List.of(stream);
+            case "replacedThrough" -> Position.ZERO;
             case "scan" -> {
                 if (faults.getAndDecrement() > 0) {
                     yield Future.failedFuture(new Problem(fault, "away"));

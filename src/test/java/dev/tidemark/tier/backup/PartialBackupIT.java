@@ -125,7 +125,7 @@ class PartialBackupIT {
         }
         Disk.deleteTree(scene.backup().resolve("contents"));
 
-        assertFails(scene.restore(scene.backup()), "--accept-loss has no effect");
+        assertFails(scene.restore(scene.backup()), "--accept-loss removes no gap");
         assertFalse(scene.readRestored("s").gaps().isEmpty());
     }
 

@@ -47,7 +47,7 @@ class RestoredQueueIT {
         Path generation = CopyScene.files(queue, ".json").get(0).getParent().getParent();
         for (Path part : List.of(queue, generation.resolve("log"), generation.resolve("stream"))) {
             Path aside = Files.move(part, dir.resolve("aside"));
-            CopyScene.assertFails(scene.restore(scene.tier()), "--accept-loss has no effect");
+            CopyScene.assertFails(scene.restore(scene.tier()), "--accept-loss removes no gap");
             scene.readRestored("mixed").assertGapFor(ids);
             Files.move(aside, part);
         }

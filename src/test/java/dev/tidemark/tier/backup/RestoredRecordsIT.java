@@ -292,7 +292,7 @@ class RestoredRecordsIT {
             missing | intact  | intact  | 2 streams restored, 1 with damage | .seg is missing
             damaged | damaged | intact  | 2 streams restored, 1 with damage | a spare copy of the record is used
             intact  | intact  | damaged | 2 streams restored, 1 with damage | may be missing unnoticed
-            intact  | intact  | missing | 2 streams restored, 1 with damage | --accept-loss has no effect
+            intact  | intact  | missing | 2 streams restored, 1 with damage | --accept-loss removes no gap
             damaged | intact  | missing | 2 streams restored, 2 with damage | .seg is damaged
             intact  | damaged | damaged | 1 stream restored, 2 with damage  | is left out, because
             """)
