@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Builds the hint that names the collections which keep copies of a stream's events after an erasure or a deletion. */
+/** Builds the hint that names the collections which keep copies of a stream's events after its deletion. */
 final class CopiesHint {
     static final String HEADER = "Tidemark-Hint";
 

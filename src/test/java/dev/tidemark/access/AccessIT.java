@@ -444,7 +444,7 @@ class AccessIT {
     }
 
     @Test
-    void theHintOfAnErasureNamesOnlyCollectionsThatTheTokenMayRead() throws Exception {
+    void theHintOfADeletionNamesOnlyCollectionsThatTheTokenMayRead() throws Exception {
         String collection = "/v1/streams/all-rooms";
         String source = "/v1/streams/chat%2Frooms%2F1";
         HttpRequest create = HttpRequest.newBuilder(URI.create(server.url() + collection))
@@ -452,13 +452,16 @@ class AccessIT {
                 .headers("Content-Type", "application/json", "Authorization", "Bearer " + admin)
                 .build();
         assertEquals(201, client.send(create, BodyHandlers.discarding()).statusCode());
-        assertEquals(201, append("chat/rooms/1", admin));
-        String hidden =
-                call("DELETE", source + "/events?to=2080-01-01", manager).body();
-        assertTrue(hidden.contains("in: one that this token may not read\""), hidden);
-        String named = call("DELETE", source + "/events?to=2080-01-01", admin).body();
-        assertTrue(named.contains("in: all-rooms\""), named);
+        for (String token : List.of(manager, admin)) {
+            assertEquals(201, append("chat/rooms/1", admin));
+            String hint = call("DELETE", source, token)
+                    .headers()
+                    .firstValue("Tidemark-Hint")
+                    .orElseThrow();
+            assertTrue(
+                    hint.endsWith(token.equals(admin) ? "in: all-rooms" : "in: one that this token may not read"),
+                    hint);
+        }
         assertEquals(204, call("DELETE", collection, admin).statusCode());
-        assertEquals(204, call("DELETE", source, admin).statusCode());
     }
 }

@@ -53,7 +53,7 @@ class AppendOnlyIT {
 
     /** The operations that must be refused with 403. */
     private static final Set<String> REFUSED = words("""
-            stream put delete read eraseBefore event erase tail subscribe counts seam audit fold release verify record segment groups groups_delete group
+            stream put delete read eraseBefore event erase tail subscribe counts seam audit fold release importGap verify record segment groups groups_delete group
             group_put group_delete group_take group_ack group_release group_leave group_postpone group_extend group_reject group_retry group_move
             group_pending group_subscribe clusterStatus drainNode undoDrain metrics""");
     /** The operations that concern many streams or none, and must show nothing of the stream. */

@@ -224,17 +224,18 @@ class AdoptedStreamsIT {
             assertEquals(5, adopted(api, "queue").getInteger("lost"));
             assertEquals(0, api.get("/v1/streams/queue/audit").json().getInteger("mismatches"));
 
-            Command export = Command.against(api.url(), "export", "absent").succeeded();
+            Command export = Command.against(api.url(), "export", "absent");
+            assertEquals(1, export.exit(), export::err);
             assertEquals(
                     List.of(
                             "{\"gap\":{\"from\":null,\"to\":\"5-49\",\"reason\":\"lost\",\"events\":49}}",
                             "{\"redis_id\":\"5-50\",\"data\":{\"n\":\"50\"}}"),
                     export.lines());
             Path file = Files.write(dir.resolve("export.ndjson"), export.out());
-            Command copy = Command.against(api.url(), "import", "copy", file.toString())
-                    .succeeded();
-            assertTrue(copy.err().contains("line 1 says that the exported stream lacked events"), copy.err());
-            assertEquals(1, api.events("/v1/streams/copy/events").size());
+            Command.against(api.url(), "import", "copy", file.toString()).succeeded();
+            JsonObject copied = api.get("/v1/streams/copy/events").json();
+            assertEquals(1, copied.getJsonArray("events").size());
+            assertEquals(1, copied.getJsonArray("gaps").size(), copied::encode);
         }
     }
 
