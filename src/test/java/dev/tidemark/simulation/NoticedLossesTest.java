@@ -33,14 +33,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several faults meet, and would hide a loss. Each acknowledged event is read all the same, or lies in a gap. */
 class NoticedLossesTest {
-    private static World withReplicas(int replicas) {
+    static World withReplicas(int replicas) {
         World world = Seeds.newWorld(Seed.value());
         world.redis.replicas = replicas;
         world.redisReports.holdsWrites = true;
         return world;
     }
 
-    private static void promote(ShardScene s, Runnable replica) {
+    static void promote(ShardScene s, Runnable replica) {
         replica.run();
         s.world.redisReports.wasReplica = true;
         s.world.redis.replicas = 1;
@@ -48,7 +48,7 @@ class NoticedLossesTest {
         s.world.redis.syncing = 0;
     }
 
-    private static void stayWith(Owner node, FakeLiveLog primary, int replicas) {
+    static void stayWith(Owner node, FakeLiveLog primary, int replicas) {
         primary.replicas = replicas;
         node.machine.usePrimary(List.of(primary));
     }
