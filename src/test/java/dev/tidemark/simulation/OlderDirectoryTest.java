@@ -105,6 +105,23 @@ class OlderDirectoryTest {
 
     @ParameterizedTest
     @CsvSource({FOLDERS + ",1", YOUNG + ",1", FOLDERS + ",3"})
+    void aKillBeforeTheFirstAppendGivesNoCursorAGap(String settings, int stripes) throws Exception {
+        play(SERVER, settings, s -> {
+            s.killAndStart();
+            s.create("s", Map.of("stripes", stripes));
+            String empty = cursor(s);
+            s.append("s", "one");
+            Read read = readAfter(s, empty);
+            assertEquals(List.of("one"), read.events());
+            assertEquals(List.of(), read.gaps());
+            Messages got = new Client(s).page("s", empty);
+            s.run(2_000);
+            assertEquals(List.of("hello", "one", "caught_up"), got.all);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({FOLDERS + ",1", YOUNG + ",1", FOLDERS + ",3"})
     void restartsGiveNoCursorAGap(String settings, int stripes) throws Exception {
         play(SERVER, settings, s -> {
             s.create("s", Map.of("stripes", stripes));

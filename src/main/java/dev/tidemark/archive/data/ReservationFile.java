@@ -284,7 +284,9 @@ public final class ReservationFile {
      */
     public synchronized void addDowntime(Reservation last, long nowMs) {
         if (!restored && last.highMs() > 0) {
-            downtimes = downtimes.with(last.highMs() - Limits.IDS_AHEAD_MS_MAX, Math.max(last.highMs(), nowMs));
+            // A run that assigned no ids has left an old limit, which may be near 0.
+            long ranMs = Math.max(last.highMs(), Math.min(lastRunMs, nowMs));
+            downtimes = downtimes.with(ranMs - Limits.IDS_AHEAD_MS_MAX, Math.max(last.highMs(), nowMs));
         }
     }
 

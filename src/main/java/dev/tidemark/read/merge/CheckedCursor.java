@@ -68,6 +68,8 @@ public record CheckedCursor(
             return List.of();
         }
         return Stream.concat(Stream.of(start.through()), hasIdsAsFloors ? start.floors().stream() : Stream.empty())
+                // The cursor of an empty stream names no event.
+                .filter(id -> !id.equals(Position.ZERO))
                 // Fences and times have the highest sequence number, which no event gets.
                 .filter(id -> id.seq() >>> EventId.SEQUENCE_BITS < stream.stripes()
                         && (id.seq() & SEQUENCE_MASK) != SEQUENCE_MASK)
