@@ -74,7 +74,10 @@ public final class Erasures {
     private static Position boundOfMembers(Position last, Position bound, Seam seam) {
         Position found =
                 last.equals(Position.ZERO) || !seam.losses().isEmpty() ? Position.min(bound, seam.frontier()) : last;
-        return Position.max(found, seam.erased() == null ? last : seam.erased().through());
+        // The age limit may have erased beyond the bound. Collections keep the copies of those events.
+        return Position.max(
+                found,
+                seam.erased() == null ? last : Position.min(bound, seam.erased().through()));
     }
 
     public Future<Result> event(StreamName name, String id) {

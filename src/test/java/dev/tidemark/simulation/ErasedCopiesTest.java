@@ -34,7 +34,6 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -73,6 +72,31 @@ class ErasedCopiesTest {
 
     private static List<Position> append(ShardScene s, String stream, String names) {
         return s.appendAll(stream, ErasingScriptsTest.marked(names), ProducerHeaders.NONE);
+    }
+
+    private static String copies(NodeScene scene) {
+        return shown(scene.await(scene.site().send(ALL, "read", backend -> CollectionClient.Content.read(backend, ALL)))
+                .events);
+    }
+
+    /** Appends to the three members of the source in turn. */
+    private static List<Position> appendToMembers(NodeScene scene, List<String> names) throws IOException {
+        List<Position> ids = new ArrayList<>();
+        for (String name : names) {
+            int member = ids.size() % 3;
+            var request = scene.shards()
+                    .appending("o/1", "application/json", "\"<<" + name + ">>\"", ProducerHeaders.NONE, member);
+            ids.add(scene.await(scene.site()
+                            .send(
+                                    scene.site().shardOf(SOURCE, member),
+                                    "append",
+                                    backend -> request.apply(backend.of(SOURCE, member))))
+                    .ids()
+                    .get(0)
+                    .position());
+            scene.site().run(2_000);
+        }
+        return ids;
     }
 
     private static void erase(ShardScene s, Position id) {
@@ -289,6 +313,25 @@ class ErasedCopiesTest {
     }
 
     @Test
+    void aRequestInASpreadSourceSparesTheLaterCopiesOfEventsThatHaveAged() throws Exception {
+        NodeScene.play("", scene -> {
+            scene.await(scene.site()
+                    .send(ALL, "create", backend -> backend.ingest().put(ALL, Map.of("collect", "o/"))));
+            scene.await(scene.site()
+                    .send(
+                            SOURCE,
+                            "create",
+                            backend -> backend.ingest().put(SOURCE, Map.of("spread", 3, "event_max_age", "1m"))));
+            List<Position> ids = appendToMembers(scene, List.of("a", "b", "c"));
+            scene.site().run(240_000);
+            assertEquals("a b c", copies(scene));
+            scene.await(scene.site()
+                    .send(SOURCE, "erase", backend -> backend.erasures().before(SOURCE, text(ids.get(1)))));
+            assertEquals("_ b c", copies(scene));
+        });
+    }
+
+    @Test
     void theMembersOfASpreadSourceEraseTheirCopiesInAllShards() throws Exception {
         NodeScene.play("erase_within=2m", scene -> {
             ShardScene s = scene.shards();
@@ -296,24 +339,7 @@ class ErasedCopiesTest {
                     .send(ALL, "create", backend -> backend.ingest().put(ALL, Map.of("collect", "o/"))));
             scene.await(scene.site()
                     .send(SOURCE, "create", backend -> backend.ingest().put(SOURCE, Map.of("spread", 3))));
-            List<Position> ids = new ArrayList<>();
-            for (String name : List.of("a", "b", "c", "d", "e")) {
-                int member = ids.size() % 3;
-                var request =
-                        s.appending("o/1", "application/json", "\"<<" + name + ">>\"", ProducerHeaders.NONE, member);
-                ids.add(scene.await(scene.site()
-                                .send(
-                                        scene.site().shardOf(SOURCE, member),
-                                        "append",
-                                        backend -> request.apply(backend.of(SOURCE, member))))
-                        .ids()
-                        .get(0)
-                        .position());
-                scene.site().run(2_000);
-            }
-            Supplier<String> copies = () -> shown(scene.await(
-                            scene.site().send(ALL, "read", backend -> CollectionClient.Content.read(backend, ALL)))
-                    .events);
+            List<Position> ids = appendToMembers(scene, List.of("a", "b", "c", "d", "e"));
             GroupId group = new GroupId(ALL, "g");
             Function<Integer, List<String>> take = count -> ScriptedClient.texts(scene.await(scene.site()
                             .send(
@@ -333,18 +359,18 @@ class ErasedCopiesTest {
                                                                     Take.Mode.PLAIN,
                                                                     count)))))
                     .events());
-            assertEquals("a b c d e", copies.get());
+            assertEquals("a b c d e", copies(scene));
             assertEquals(1, take.apply(1).size());
             scene.await(scene.site()
                     .send(SOURCE, "erase", backend -> backend.erasures().before(SOURCE, text(ids.get(3)))));
             scene.await(scene.site()
                     .send(SOURCE, "erase", backend -> backend.erasures().event(SOURCE, text(ids.get(4)))));
-            assertEquals("_ _ _ d _", copies.get());
+            assertEquals("_ _ _ d _", copies(scene));
             List<String> rest = take.apply(9);
             assertTrue(rest.size() == 1 && rest.get(0).contains("<<d>>"), rest::toString);
             scene.await(scene.site()
                     .send(SOURCE, "delete", backend -> backend.ingest().delete(SOURCE)));
-            assertEquals("_ _ _ d _ [o/1 deleted]", copies.get());
+            assertEquals("_ _ _ d _ [o/1 deleted]", copies(scene));
             assertRemains(s, "d");
         });
     }
