@@ -6,7 +6,7 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 
 /**
- * Evidence of the newest file as it was last read, which tells its copies from later files with the same beginning.
+ * Checksums of the last lines read from the newest file. They distinguish its copies from later files with the same beginning.
  * A rotation by renaming makes no copies, and changes the inode. A copy that ends before the position lacks only the
  * lines that came while it was made, so it ends with one of the last lines that were read.
  *

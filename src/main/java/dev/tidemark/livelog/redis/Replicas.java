@@ -313,7 +313,7 @@ public final class Replicas {
         excused = ReplicaRanks.NONE;
     }
 
-    /** One replica may be the primary now. The old primary takes its place, unless Redis keeps clients away from there. */
+    /** The replica count after a failover. The old primary counts for the promoted replica, unless clients can't write to it again. */
     private int expectedAfterMove(int replicas) {
         return needsVote || hasOnePrimary() ? Math.max(0, replicas - 1) : replicas;
     }
