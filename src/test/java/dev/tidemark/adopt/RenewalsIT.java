@@ -149,6 +149,11 @@ class RenewalsIT {
     @Test
     void aBackupNamesTheStreamThatItLacksAndALaterRunHasEveryEventOnce() throws Exception {
         String backup = dir.resolve("backup").toString();
+        // The second run finds the backup's only stream under another name.
+        Command.against(api.url(), "backup", backup).succeeded();
+        renew();
+        Command.against(api.url(), "backup", backup).succeeded();
+
         renewBeside(() -> {
             Command run = Command.against(api.url(), "backup", backup);
             assertEquals(run.err().contains("orders isn't complete") ? 1 : 0, run.exit(), run::err);

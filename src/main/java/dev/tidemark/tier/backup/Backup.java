@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -221,7 +222,12 @@ public final class Backup {
                                 || record.settings().containsKey(Setting.EXPIRE_AFTER)
                                 || record.settings().containsKey(Setting.EXPIRE_AT))
                         .count();
-        if (count > 0 && gone.size() == streams.size()) {
+        // If an adopted Redis key is recreated, its old events become a stream of another name, with the same
+        // generation. The old name gets a tombstone, but the server still has that stream.
+        Set<Generation> present = there.stream().map(StreamId::generation).collect(Collectors.toSet());
+        Predicate<StreamRecord> isRenamed =
+                record -> present.contains(record.id().generation());
+        if (count > 0 && gone.size() == streams.size() && records.stream().noneMatch(isRenamed)) {
             throw new IOException(
                     "the server has none of the " + count
                             + " streams in this backup: it is the backup of another server, or this one has lost its data."
@@ -237,10 +243,7 @@ public final class Backup {
                 storeTombstone(record);
             }
         }
-        // If an adopted Redis key is recreated, its old events become a stream of another name, with the same
-        // generation. The old name has got a tombstone above, but nothing is deleted, so leave it out of the warning.
-        Set<Generation> present = there.stream().map(StreamId::generation).collect(Collectors.toSet());
-        markedDeleted.removeIf(record -> present.contains(record.id().generation()));
+        markedDeleted.removeIf(isRenamed);
     }
 
     /**
