@@ -12,6 +12,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Start;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.View;
 import io.vertx.core.Future;
@@ -48,8 +51,24 @@ class UnuploadedErasuresTest {
         });
     }
 
+    @ParameterizedTest
+    @CsvSource({FOLDERS, YOUNG})
+    void aGroupThatWaitsForItsUploadLearnsOfTheStreamsDeletion(String settings) throws Exception {
+        play(Plan.Kind.CLUSTER, settings, s -> {
+            append(s, "a");
+            s.world.refusedWrites = "put .*seg";
+            Future<?> creation = s.site.owner.send(backend ->
+                    backend.groups().put(new GroupId(S, "g"), Start.EARLIEST, Map.of(), Groups.Existing.KEEP));
+            s.world.time.run(1_000);
+            s.beginToDelete("s");
+            s.runUntil("the creation ends", creation::isComplete);
+            assertEquals(Problem.Kind.NOT_FOUND, ((Problem) creation.cause()).kind(), creation::toString);
+            s.world.refusedWrites = "";
+        });
+    }
+
     @Test
-    void soDoesASpreadStream() throws Exception {
+    void aSpreadStreamHidesEventsThatItCannotUpload() throws Exception {
         NodeScene.play(scene -> {
             scene.await(scene.site()
                     .send(S, "create", backend -> backend.ingest().put(S, Map.of("spread", 3))));

@@ -874,6 +874,10 @@ public final class TierSync {
                     if (kept.getAsBoolean()) {
                         return Future.succeededFuture();
                     }
+                    if (stream.isDeleted()) {
+                        return Future.failedFuture(
+                                Problem.noStream(stream.name().owner()));
+                    }
                     if (awaited.getAsBoolean() && stream.isOurs()) {
                         return vertx.timer(AWAITED_RETRY_MS).compose(passed -> awaitUpload(stream, through, sinceNs));
                     }
