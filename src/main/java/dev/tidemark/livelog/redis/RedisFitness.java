@@ -17,15 +17,33 @@ final class RedisFitness {
      * @param isOfCluster true for a node of a cluster, whose next owner has no data directory to compare Redis with
      */
     static Future<RedisFacts> check(RedisLink link, RedisSettings settings, boolean isOfCluster) {
-        return RedisFacts.ask(link)
-                .compose(facts -> refuseFor(facts.refusal(settings))
-                        .compose(fit -> refuseFor(
+        return checkPersistence(link, settings)
+                .compose(facts -> refuseFor(
                                 isOfCluster && facts.runId().equals(RedisFacts.UNKNOWN)
                                         ? "Redis doesn't allow INFO, so a cluster can't notice its restart or failover; allow that (+info)"
-                                        : null))
-                        .compose(fit -> DefaultUser.check(facts, settings.safety(), link))
+                                        : null)
                         .compose(
                                 fit -> settings.safety().waitsForAll() ? checkReplicas(link) : Future.succeededFuture())
+                        .map(facts));
+    }
+
+    /**
+     * Checks a running server's new connection for appends. A restart or failover may have brought other settings. The
+     * failure is retryable, so appends continue once these are corrected.
+     */
+    static Future<?> checkAgain(RedisLink link, RedisSettings settings) {
+        return checkPersistence(link, settings)
+                .recover(failure -> Future.failedFuture(
+                        failure instanceof LiveLogException unfit && unfit.kind() == LiveLogException.Kind.REFUSED
+                                ? new LiveLogException(
+                                        LiveLogException.Kind.NOT_NOW, String.valueOf(unfit.getMessage()))
+                                : failure));
+    }
+
+    private static Future<RedisFacts> checkPersistence(RedisLink link, RedisSettings settings) {
+        return RedisFacts.ask(link)
+                .compose(facts -> refuseFor(facts.refusal(settings))
+                        .compose(fit -> DefaultUser.check(facts, settings.safety(), link))
                         .map(facts));
     }
 

@@ -244,7 +244,8 @@ public final class RedisLiveLog implements LiveLog {
         return connect(
                 settings.commandMs(),
                 onClosed,
-                link -> link.send(Scripts.load(PackQueue.SCRIPT))
+                link -> RedisFitness.checkAgain(link, settings)
+                        .compose(fit -> link.send(Scripts.load(PackQueue.SCRIPT)))
                         .compose(loaded -> link.send(Scripts.load(Scripts.APPEND)))
                         .map(sha1 ->
                                 new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1)), mayPack, mayPackLong)));

@@ -20,6 +20,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The built server on a Redis that evicts, or that keeps nothing on disk: refused by name, or allowed and then said in health. */
 @Tag("failure-6")
@@ -85,6 +87,28 @@ class RedisSettingsIT {
         try (RedisProcess redis = RedisProcess.start("--appendfsync", "everysec")) {
             refusedUnlessAllowed(
                     redis, Map.of("TIDEMARK_REDIS_FSYNC", "everysec"), "redis.fsync", "appendfsync", "everysec");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"appendfsync, everysec, always", "maxmemory-policy, allkeys-lru, noeviction"})
+    void appendsWaitWhileRedisHasComeBackWithAnUnsafeSetting(String setting, String unsafe, String safe) {
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess server =
+                        ServerProcess.start(dir, Map.of(), "--redis", "redis://127.0.0.1:" + redis.port())) {
+            Api api = server.api();
+            assertEquals(201, api.append("flights", List.of("1")).status());
+
+            redis.ask("CONFIG", "SET", setting, unsafe);
+            redis.ask("CLIENT", "KILL", "TYPE", "normal");
+            Waiting.await().until(() -> api.get("/health/ready").text().contains(unsafe));
+            Api.Answer refused = api.append("flights", List.of("2"));
+            assertEquals(503, refused.status(), refused::text);
+            assertTrue(refused.text().contains(unsafe), refused::text);
+
+            redis.ask("CONFIG", "SET", setting, safe);
+            Waiting.await().until(() -> api.append("flights", List.of("3")).status() == 201);
+            assertEquals(2, api.events(Api.stream("flights") + "/events").size());
         }
     }
 
