@@ -267,7 +267,7 @@ cluster:
   # Maximum uploads in a minute that the whole cluster makes because of tier.max_lag. Each shard gets an equal share, but at least 1 and at
   # most tier.uploads_per_minute. none, or 1 to 10000000.
   uploads_per_minute: none
-  # A node that has been silent for so long loses its shards to others. 500ms to 1m. One that was killed loses them sooner.
+  # A node that has been silent for so long loses its shards to others. 500ms to 1m. One that was killed loses them after 2.5s at most.
   dead_after: 2500ms
   # false: a take-over from a silent or dead node, a shard after a restart or failover of Redis, and appends that a replica lacks wait until
   # object storage responds.

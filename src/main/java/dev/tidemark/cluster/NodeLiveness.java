@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * This class compares the lines from one reading of the table to the next, and finds out three things.
  *
  * <p><b>Which nodes are dead.</b> A node is <i>silent</i> while its line doesn't change. After a short silence, its
- * port is <i>probed</i> with a TCP connection. The node is dead after {@code cluster.dead_after}, or much sooner if its
- * port refuses two connections. A slow node gets more time: see {@link Pauses}. A node is <i>living</i> if its line has
+ * port is <i>probed</i> with a TCP connection. The node is dead after {@code cluster.dead_after}. A slow node gets more
+ * time, unless its port refuses two connections: see {@link Pauses}. A node is <i>living</i> if its line has
  * changed recently. So a node may be neither: it has been silent for a while, or only its first line was seen.
  *
  * <p><b>If Redis has gone back</b> to older data, after a restart or failover. A heartbeat number then falls, or a line
@@ -32,8 +32,6 @@ import org.jspecify.annotations.Nullable;
 final class NodeLiveness {
     /** Silence after which a node's port is probed. */
     private static final long PROBE_AFTER_MS = 300;
-    /** Silence after which a node is dead if its port refuses connections. */
-    private static final long REFUSING_MS = 500;
     /** Minimum time between two refused connections for them to count as two. */
     private static final long REFUSALS_APART_MS = 50;
     /** Silence after which the line of a dead node is removed. */
@@ -230,11 +228,11 @@ final class NodeLiveness {
         Seen seen = nodes.get(node);
         // The silence must outlast two limits. The first is this node's cluster.dead_after, stretched for a slow node.
         // The second comes from the other node's line, and covers the leases of its shards. A port that refuses
-        // connections shortens the wait, because the process has ended.
+        // connections lifts only the first limit, because a firewall also refuses for a node that still serves.
         return !node.equals(me)
                 && (seen == null
-                        || silentMs(seen) >= Math.max(seen.pauses.silenceMsMax(watchedMs), seen.line.silenceMs())
-                        || (seen.refusedTwice && silentMs(seen) >= REFUSING_MS));
+                        || (silentMs(seen) >= seen.line.silenceMs()
+                                && (seen.refusedTwice || silentMs(seen) >= seen.pauses.silenceMsMax(watchedMs))));
     }
 
     /** True if another node may run with an outdated table: it is silent although its port isn't closed, or has only just returned. */

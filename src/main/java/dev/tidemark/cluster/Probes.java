@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Probes the ports of silent nodes, and reports the results to {@link NodeLiveness}. A node is <i>silent</i> if its
- * heartbeats have stopped. If its port also refuses connections, its process has ended. Owned by the node's event loop.
+ * heartbeats have stopped. If its port also refuses connections, its process has probably ended. Owned by the node's event loop.
  */
 record Probes(NodeLiveness liveness, Probe probe, EventLoop loop, LongSupplier nowMs) {
     /**

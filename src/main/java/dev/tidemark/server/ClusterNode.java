@@ -47,6 +47,7 @@ import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ReadPools;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.state.ConfirmedRedis;
 import dev.tidemark.spread.ClusterWrites;
 import dev.tidemark.spread.Spread;
 import dev.tidemark.spread.SpreadMap;
@@ -153,7 +154,13 @@ public final class ClusterNode {
                 machine,
                 data,
                 configuration.get(ConfigurationKey.CLUSTER_SHARDS),
-                new NodeShards(vertx, configuration, clock, admission::beganWith, scale),
+                new NodeShards(
+                        vertx,
+                        configuration,
+                        clock,
+                        admission::beganWith,
+                        new ConfirmedRedis(configuration.start().takePrefix()),
+                        scale),
                 format);
         callers = CallerContext.of(vertx);
         readPools = ReadPools.open(machine);

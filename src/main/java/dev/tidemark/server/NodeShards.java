@@ -11,6 +11,7 @@ import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HealthChecks;
 import dev.tidemark.shard.ShardMetrics;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.state.ConfirmedRedis;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -18,15 +19,20 @@ import java.util.function.UnaryOperator;
 
 /** Supplies the options and health checks of a node's shards. */
 record NodeShards(
-        Vertx vertx, Configuration configuration, Clock clock, IntSupplier beganWith, UnaryOperator<ShardOptions> scale)
+        Vertx vertx,
+        Configuration configuration,
+        Clock clock,
+        IntSupplier beganWith,
+        ConfirmedRedis confirmed,
+        UnaryOperator<ShardOptions> scale)
         implements LocalShards.Settings {
     NodeShards(Vertx vertx, Configuration configuration, Clock clock) {
-        this(vertx, configuration, clock, () -> 1, UnaryOperator.identity());
+        this(vertx, configuration, clock, () -> 1, new ConfirmedRedis(false), UnaryOperator.identity());
     }
 
     @Override
     public ShardOptions options(int shard, long epoch) {
-        return scale.apply(new ShardSettings(configuration, beganWith.getAsInt()).ofNode(shard, epoch));
+        return scale.apply(new ShardSettings(configuration, beganWith.getAsInt(), confirmed).ofNode(shard, epoch));
     }
 
     /** A shard's health checks. The node itself reports on the process, and on tokens and certificates. */

@@ -110,11 +110,11 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
      * True if the shard has moved to a promoted replica since it used a run, and the present run doesn't descend from
      * such a replica.
      *
-     * @param written the run whose data the present one has; empty if it has none
+     * @param written the run whose data the present one has. If that is empty, the present run may be any replaced
+     *     primary, so each failover counts
      */
     public boolean hasFailedOverSince(String written, String present) {
-        return !written.isEmpty()
-                && !isOn(present)
+        return !isOn(present)
                 && !isPromoted(digest(present))
                 && runs.stream()
                         .takeWhile(later -> !process(later).equals(process(digest(written))))
@@ -131,8 +131,11 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
         // The earlier runs follow the present one in the list, as runs that were left. Leave out those of the same
         // Redis process. A run's text has two parts: the process's id, and the id of the primary that it has replaced,
         // if any. Redis forgets the second part an hour after its promotion, so the same process can report an earlier
-        // text again. That must not look like a return to a run that was left.
-        Stream<String> left = runs.stream().filter(other -> !process(other).equals(process(present)));
+        // text again. That must not look like a return to a run that was left. The text of the promotion never returns,
+        // and stays as the record of that failover.
+        Stream<String> left = runs.stream()
+                .filter(other ->
+                        !process(other).equals(process(present)) || (isPromoted(other) && !isPromoted(present)));
         return new ReservationCopy(
                 Math.max(claim, term.number()),
                 ofNumber,

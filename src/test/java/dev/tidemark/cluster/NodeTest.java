@@ -16,6 +16,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** How soon shards are served, and when they stay where they are. */
 class NodeTest {
+    private static final int LEASE_MS = 2_000;
+
     private final StubCluster cluster = new StubCluster(1);
 
     private void start(int nodes) {
@@ -30,6 +32,13 @@ class NodeTest {
         assertTrue(tookMs <= ms, tookMs + " ms");
     }
 
+    private void assertServedSoonAfterTheLeases() {
+        int starts = cluster.starts();
+        cluster.pass(LEASE_MS);
+        assertEquals(starts, cluster.starts());
+        assertWithin(1_300, cluster.servedAfterMs());
+    }
+
     @Test
     void aSingleNodeTakesEverythingAtOnce() {
         cluster.add();
@@ -37,18 +46,18 @@ class NodeTest {
     }
 
     @Test
-    void theShardsOfAKilledNodeAreServedWithinASecondOrSo() {
+    void theShardsOfAKilledNodeAreServedSoonAfterItsLeasesHaveEnded() {
         start(3);
         cluster.nodes.remove(1).kill();
-        assertWithin(1_300, cluster.servedAfterMs());
+        assertServedSoonAfterTheLeases();
     }
 
     @Test
-    void aNodeThatRestartsAfterAKillDoesNotWaitForItsPredecessorToBeDead() {
+    void aNodeThatRestartsAfterAKillWaitsOnlyForItsPredecessorsLeases() {
         start(1);
         cluster.nodes.remove(0).kill();
         cluster.add();
-        assertWithin(1_300, cluster.servedAfterMs());
+        assertServedSoonAfterTheLeases();
     }
 
     @Test
@@ -229,7 +238,7 @@ class NodeTest {
         start(3);
         cluster.tierAway = true;
         cluster.nodes.remove(0).kill();
-        cluster.pass(awayMs);
+        cluster.pass(LEASE_MS + awayMs);
         cluster.tierAway = false;
         assertWithin(1_000, cluster.servedAfterMs());
         cluster.pass(4_000);
@@ -308,7 +317,7 @@ class NodeTest {
         cluster.pass(10_000);
         assertEquals(0, wrong.starts);
         cluster.nodes.remove(0).kill();
-        assertWithin(3_000, cluster.servedAfterMs());
+        assertWithin(LEASE_MS + 3_000, cluster.servedAfterMs());
     }
 
     @Test
@@ -370,7 +379,7 @@ class NodeTest {
         cluster.nodes.remove(0).kill();
         cluster.add();
         cluster.nodes.get(0).startMs = 3_000;
-        cluster.pass(2_500);
+        cluster.pass(LEASE_MS + 2_500);
         assertEquals(4, cluster.starts());
         cluster.settle();
         assertEquals(12, cluster.starts());

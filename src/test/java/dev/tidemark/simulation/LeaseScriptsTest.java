@@ -59,8 +59,18 @@ class LeaseScriptsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"500ms,500ms", "1s,1s", "2500ms,2500ms", "2500ms,500ms", "500ms,2500ms"})
-    void theLeaseHasEndedWhenAnotherNodeTakesTheShard(String own, String others) throws Exception {
+    @CsvSource({
+        "500ms,500ms,false",
+        "1s,1s,false",
+        "2500ms,2500ms,false",
+        "2500ms,500ms,false",
+        "500ms,2500ms,false",
+        "2500ms,2500ms,true",
+        "30s,30s,true",
+        "1s,30s,true"
+    })
+    void theLeaseHasEndedWhenAnotherNodeTakesTheShard(String own, String others, boolean firewallRejects)
+            throws Exception {
         play(CLUSTER, FOLDERS + " cluster.dead_after=" + own, s -> {
             s.append("s", "one");
             LiveStream stale = s.kept("s");
@@ -71,6 +81,9 @@ class LeaseScriptsTest {
             s.world.runUntil("beat", 5_000);
             s.runUntil("the lease holds", stale::isOurs);
             old.machine.pause();
+            if (firewallRejects) {
+                s.world.links.close(old.machine);
+            }
             s.runUntil("the other node has the shard", () -> s.site.owner != old);
             assertFalse(stale.isOurs());
         });

@@ -198,26 +198,50 @@ class NoticedLossesTest {
         });
     }
 
-    /** Nothing distinguishes it from the successor of a lost Redis. So the owner on the new primary must give way. */
-    @Test
-    void aReplacedPrimaryRestartsEmpty() throws Exception {
-        ShardScene.play(withReplicas(2), CLUSTER, AUTO, s -> {
-            Owner rightful = s.site.owner;
-            Owner misled = s.site.add();
+    /** An owner that has all its replicas doesn't check the tier, and would serve beside an owner on the empty Redis. */
+    @ParameterizedTest
+    @CsvSource({"1, false", "2, false", "2, true"})
+    void aReplacedPrimaryRestartsEmpty(int replicas, boolean hadFlag) throws Exception {
+        ShardScene.play(withReplicas(2), CLUSTER, AUTO + " --take-prefix=" + hadFlag, s -> {
+            Owner misled = s.site.owner;
+            Owner rightful = s.site.add();
             begin(s);
             FakeLiveLog replaced = s.world.redis.fork();
             replaced.away();
             stayWith(misled, replaced, 0);
             promote(s, s.world.saveRedis());
+            s.world.redis.replicas = replicas;
             s.world.time.run(20_000);
             replaced.restore(new FakeLiveLog().image());
             replaced.restore(replaced.image());
             replaced.back();
 
-            s.runUntil("the misled node serves", () -> misled.serving(0) != null);
-            s.world.refusedWrites = "put s/.*seg";
-            s.world.time.run(10_000);
-            assertNull(tryAppend(s, rightful, "s"));
+            assertNull(insist(s, misled, "s", 40_000));
+            Position event = insist(s, rightful, "s", 10_000);
+            assertNotNull(event);
+            s.site.killAll();
+            recover(s, true);
+            assertTrue(s.read("s").byId().containsKey(event));
+        });
+    }
+
+    @Test
+    void afterAFailoverOnlyTheOperatorKnowsThatAnEmptyRedisIsTheOnlyOne() throws Exception {
+        ShardScene.play(withReplicas(1), CLUSTER, AUTO, s -> {
+            begin(s);
+            promote(s, s.world.saveRedis());
+            s.run(20_000);
+            Position event = s.append("s", "two");
+            s.kill();
+            s.emptyRedis();
+            s.world.redisReports.wasReplica = false;
+            s.site.add();
+            assertFalse(s.world.time.runUntil(s.site::isServed, 30_000));
+
+            s.settings.put("--take-prefix", "true");
+            s.site.add();
+            s.run(15_000);
+            assertFalse(isSilent(s, "s", event));
         });
     }
 

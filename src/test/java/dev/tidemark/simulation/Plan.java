@@ -224,9 +224,10 @@ record Plan(
                     "tier.url",
                     "file:///cluster"));
         }
+        var start = new Configuration.Start(false, Boolean.parseBoolean(all.remove("--take-prefix")));
         Map<String, String> environment = new TreeMap<>();
         all.forEach((key, value) ->
                 environment.put("TIDEMARK_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));
-        return ConfigurationLoader.load(null, environment, Map.of(), Configuration.Start.NORMAL);
+        return ConfigurationLoader.load(null, environment, Map.of(), start);
     }
 }

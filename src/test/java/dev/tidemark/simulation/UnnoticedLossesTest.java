@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
-import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.simulation.machine.DiskImage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -136,41 +135,6 @@ class UnnoticedLossesTest {
             }
             s.world.time.stepClock(run.has("clocks") ? -30_000 : 0);
             recover(s, run.has("owner"));
-            run.check(s, "s", event);
-        });
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {NOTHING, "empty", "still used", "all replicas"})
-    void aReplacedPrimaryRestartsEmptyAndBothServe(String leftOut) throws Exception {
-        Without run = new Without(leftOut);
-        ShardScene.play(NoticedLossesTest.withReplicas(2), CLUSTER, AUTO, s -> {
-            Owner rightful = s.site.owner;
-            Owner other = s.site.add();
-            begin(s);
-            FakeLiveLog replaced = s.world.redis.fork();
-            replaced.away();
-            if (run.has("still used")) {
-                NoticedLossesTest.stayWith(other, replaced, 0);
-            }
-            NoticedLossesTest.promote(s, s.world.saveRedis());
-            s.world.redis.replicas = run.has("all replicas") ? 2 : 1;
-            s.world.time.run(20_000);
-            replaced.restore((run.has("empty") ? new FakeLiveLog() : replaced).image());
-            replaced.restore(replaced.image());
-            replaced.back();
-            s.world.time.runUntil(() -> other.serving(0) != null, 30_000);
-
-            // The other owner's gap covers the ids that were reserved at its take-over.
-            s.world.time.run(10_000);
-            Position event = LossSteps.tryAppend(s, rightful, "s");
-
-            s.site.kill(rightful, false);
-            if (other.serving(0) == null) {
-                s.site.killAll();
-                s.start();
-            }
-            s.run(15_000);
             run.check(s, "s", event);
         });
     }

@@ -82,6 +82,18 @@ class ReservationCopyTest {
     }
 
     @Test
+    void aFailoverCountsAfterRedisHasForgottenThePromotion() {
+        String none = "-" + "0".repeat(40);
+        ReservationCopy later = after("p" + none, "r-p", "r" + none, "r" + none);
+
+        assertTrue(later.hasFailedOverSince("p" + none, "restarted" + none));
+        assertTrue(later.hasFailedOverSince("", "empty" + none));
+        assertFalse(later.hasFailedOverSince("r" + none, "restarted" + none));
+        assertFalse(later.hasMovedFrom("r" + none));
+        assertFalse(after("p" + none, "q" + none).hasFailedOverSince("", "empty" + none));
+    }
+
+    @Test
     void aRunThatRedisDoesNotReportIsNeverLeft() {
         assertFalse(after("", "r-p").hasMovedFrom(""));
     }

@@ -17,6 +17,7 @@ import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.shard.BlockSettings;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.state.ConfirmedRedis;
 import dev.tidemark.shard.state.LiveLogParts;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.sync.TierSync;
@@ -34,14 +35,16 @@ public final class ShardSettings {
 
     private final Configuration configuration;
     private final int beganWith;
+    private final ConfirmedRedis confirmed;
 
     public ShardSettings(Configuration configuration) {
-        this(configuration, 1);
+        this(configuration, 1, new ConfirmedRedis(false));
     }
 
     /** @param beganWith see {@link dev.tidemark.cluster.ClusterIdentity#beganWith}; a single server finds that in its data directory */
-    public ShardSettings(Configuration configuration, int beganWith) {
+    public ShardSettings(Configuration configuration, int beganWith, ConfirmedRedis confirmed) {
         this.configuration = configuration;
+        this.confirmed = confirmed;
         this.beganWith = beganWith;
     }
 
@@ -205,7 +208,8 @@ public final class ShardSettings {
                 new LiveLogParts.OwnershipSettings(
                         configuration.nodeUrl().toString(),
                         Node.leaseMs(get(ConfigurationKey.CLUSTER_DEAD_AFTER)),
-                        get(ConfigurationKey.CLUSTER_UNSAFE_TAKEOVER)),
+                        get(ConfigurationKey.CLUSTER_UNSAFE_TAKEOVER),
+                        confirmed),
                 get(ConfigurationKey.REDIS_MEMORY_HIGH),
                 get(ConfigurationKey.REDIS_FSYNC),
                 get(ConfigurationKey.REDIS_MAXMEMORY));

@@ -30,6 +30,7 @@ final class CopyCheck {
     private final LiveLog liveLog;
     private final ReservationCopies copies;
     private final boolean isUnsafe;
+    private final ConfirmedRedis confirmed;
 
     /** True unless Sentinels or a Redis Cluster lead all nodes to the same primary. */
     private final boolean hasFixedAddress;
@@ -48,16 +49,25 @@ final class CopyCheck {
 
     private volatile boolean isOnLeftRun;
 
+    /** True if the operator has confirmed that no other primary serves. */
+    private volatile boolean isConfirmed;
+
     /**
-     * @param isUnsafe {@code cluster.unsafe_takeover}: other owners' copies are still compared, but this owner stores
-     *     none, never waits, and refuses no run
+     * @param ownership with {@code cluster.unsafe_takeover}, other owners' copies are still compared, but this owner
+     *     stores none, never waits, and refuses no run
      */
-    CopyCheck(Machine machine, LiveLog liveLog, ReservationCopies copies, boolean isUnsafe, boolean hasFixedAddress) {
+    CopyCheck(
+            Machine machine,
+            LiveLog liveLog,
+            ReservationCopies copies,
+            LiveLogParts.OwnershipSettings ownership,
+            boolean hasFixedAddress) {
         this.hasFixedAddress = hasFixedAddress;
         this.machine = machine;
         this.liveLog = liveLog;
         this.copies = copies;
-        this.isUnsafe = isUnsafe;
+        isUnsafe = ownership.isUnsafe();
+        confirmed = ownership.confirmed();
     }
 
     /**
@@ -71,6 +81,7 @@ final class CopyCheck {
         return Future.all(reserved, run, redisMs).andThen(read -> {
             if (read.succeeded()) {
                 found = LastReservation.of(reserved.result(), run.result(), redisMs.result());
+                isConfirmed = confirmed.covers(run.result());
                 beginCopiesIf(found.additions().isCopied());
                 copies.follow(found);
             }
@@ -120,7 +131,8 @@ final class CopyCheck {
     private void refuseLeftRun(ReservationCopy newest) {
         if (!isAfterStop
                 && !isUnsafe
-                && (copies.isRefusedBy(newest) || (hasFixedAddress && found.isOfReplacedPrimary(newest)))) {
+                && (copies.isRefusedBy(newest)
+                        || (hasFixedAddress && !isConfirmed && found.mayBeReplacedPrimary(newest)))) {
             isOnLeftRun = true;
             throw ReservationCopies.leftRun();
         }

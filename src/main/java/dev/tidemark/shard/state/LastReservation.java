@@ -128,10 +128,10 @@ record LastReservation(Additions additions, String run, long redisMs) {
     }
 
     /**
-     * True if this Redis is a replaced primary that has restarted with its files, or a backup of one. An owner on the
-     * present primary doesn't check the tier while it has its replicas, and would miss a take-over here.
+     * True if this Redis may be a replaced primary that has restarted, with its files or empty, or a backup of one. An
+     * owner on the present primary doesn't check the tier while it has its replicas, and would miss a take-over here.
      */
-    boolean isOfReplacedPrimary(ReservationCopy copy) {
+    boolean mayBeReplacedPrimary(ReservationCopy copy) {
         return isOlderThan(copy) && copy.hasFailedOverSince(additions.run, run);
     }
 

@@ -64,7 +64,7 @@ public record LiveLogParts(
      * @param leaseMs time after a heartbeat in which no other node takes the shard
      * @param isUnsafe {@code cluster.unsafe_takeover}
      */
-    public record OwnershipSettings(String url, long leaseMs, boolean isUnsafe) {}
+    public record OwnershipSettings(String url, long leaseMs, boolean isUnsafe, ConfirmedRedis confirmed) {}
 
     /**
      * Starts the server's own Redis, unless an external one is configured, and opens the live log.

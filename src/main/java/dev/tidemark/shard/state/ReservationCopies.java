@@ -279,7 +279,7 @@ final class ReservationCopies implements Replicas.Witness {
         return new LiveLogException(
                 LiveLogException.Kind.NOT_NOW,
                 "the shard has gone on with another primary since it used this Redis. Let redis.url lead to that one,"
-                        + " or restart this Redis without its data if it is the only primary");
+                        + " or if this is the only primary, restart it without its data, and start a node once with --take-prefix");
     }
 
     // ---- reservations

@@ -458,7 +458,7 @@ public final class TakeOver {
                     machine,
                     liveLog,
                     copies,
-                    ownership.isUnsafe(),
+                    ownership,
                     Objects.requireNonNull(options.redis().address()).lookup() == null);
         }
 
