@@ -423,7 +423,8 @@ class ReplicaScriptsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aRunThatWasLeftIsRefusedUntilItIsEmptiedOrTheClusterHasStopped(boolean stopsInOrder) throws Exception {
+    void aRunThatWasLeftIsRefusedUntilTheOperatorConfirmsItOrTheClusterHasStopped(boolean stopsInOrder)
+            throws Exception {
         play(CLUSTER, ONE_REPLICA, s -> {
             begin(s);
             FakeLiveLog left = s.world.redis.fork();
@@ -445,7 +446,13 @@ class ReplicaScriptsTest {
                 left.restore(left.image());
                 assertFalse(s.world.time.runUntil(() -> back.serving(0) != null, 60_000));
                 left.restore(new FakeLiveLog().image());
-                s.runUntil("the shard is served", () -> back.serving(0) != null);
+                assertFalse(s.world.time.runUntil(() -> back.serving(0) != null, 60_000));
+                s.site.kill(back, false);
+                s.settings.put("--take-prefix", "true");
+                Owner confirmed = s.site.newProcess();
+                confirmed.machine.usePrimary(List.of(left));
+                unused = confirmed.start();
+                s.runUntil("the shard is served", () -> confirmed.serving(0) != null);
             }
             s.world.time.run(1_000);
             s.append("s", "three");
