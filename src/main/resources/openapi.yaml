@@ -2425,7 +2425,6 @@ components:
           description: The last of the erased old events.
           $ref: '#/components/schemas/EventIdOrNull'
         erasing: {type: boolean, description: Files may still have erased payloads.}
-        hint: {type: string, description: Only from a node before 0.8.0. Names the collections that keep copies.}
 
     Settings:
       description: The settings that hold for the stream, defaults included.

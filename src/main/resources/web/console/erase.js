@@ -62,8 +62,8 @@ export class Eraser {
 
   /** @param {string} path */
   async #erase(path) {
-    const { hint } = await json(streamPath(this.stream, path), { method: 'DELETE' });
-    this.#outcome = hint ? `Erased, but ${hint}.` : 'Erased.';
+    await json(streamPath(this.stream, path), { method: 'DELETE' });
+    this.#outcome = 'Erased.';
     this.#isDone = true;
   }
 

@@ -21,7 +21,7 @@ public final class Erased {
         return fields.isTrue("erasing");
     }
 
-    /** The server's hint that names the collections with copies of the stream's events; empty if there is no hint. */
+    /** Empty, unless the server's release is one whose erasures leave the copies in collections. It then names those. */
     public Optional<String> hint() {
         return Optional.ofNullable(fields.text("hint"));
     }

@@ -19,13 +19,13 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Erases events of any stream for a client. Each member of a spread stream erases its own. Any event loop. */
+/**
+ * Erases events of any stream for a client, and returns the stream's state afterwards. Each member of a spread stream
+ * erases its own. Any event loop.
+ */
 public final class Erasures {
     /** The end of the problem's text for a pruned event. Only the text shows that, because it may come from another node. */
     static final String RECORDED = "the request is recorded: after the next backup, no restore brings the event back";
-
-    /** The stream's state after an erasure. */
-    public record Result(Seam seam) {}
 
     private final BiFunction<StreamName, Integer, EraseCalls> members;
     private final Reads reads;
@@ -44,15 +44,15 @@ public final class Erasures {
     }
 
     /** Erases the events before an id or a cursor, and none that a read after that cursor returns. */
-    public Future<Result> before(StreamName name, String id) {
+    public Future<Seam> before(StreamName name, String id) {
         return old(name, ReadRequest.newest(1, View.LIVE).endingBefore(Cursor.withoutFloors(id)));
     }
 
-    public Future<Result> before(StreamName name, long timeMs) {
+    public Future<Seam> before(StreamName name, long timeMs) {
         return old(name, ReadRequest.newest(1, View.LIVE).between(null, timeMs));
     }
 
-    private Future<Result> old(StreamName name, ReadRequest newest) {
+    private Future<Seam> old(StreamName name, ReadRequest newest) {
         return run(name, target -> {
             StreamId id = target.id();
             Position bound = newest.bounds(id.generation()).through();
@@ -80,7 +80,7 @@ public final class Erasures {
                 seam.erased() == null ? last : Position.min(bound, seam.erased().through()));
     }
 
-    public Future<Result> event(StreamName name, String id) {
+    public Future<Seam> event(StreamName name, String id) {
         return run(name, target -> {
             Generation generation = target.id().generation();
             Position event = generation.idOrNull(id);
@@ -135,11 +135,10 @@ public final class Erasures {
                 .toList());
     }
 
-    private Future<Result> run(StreamName name, Function<EraseCalls.Target, Future<?>> erase) {
+    private Future<Seam> run(StreamName name, Function<EraseCalls.Target, Future<?>> erase) {
         EraseCalls home = members.apply(name, 0);
         return home.target(name)
-                .compose(target -> reportAfter(erase.apply(target), () -> report(target))
-                        .compose(reported -> reads.seam(name))
-                        .map(Result::new));
+                .compose(target ->
+                        reportAfter(erase.apply(target), () -> report(target)).compose(reported -> reads.seam(name)));
     }
 }

@@ -73,7 +73,7 @@ final class EraseRoutes {
         respond(exchange, name, "event " + id, erasures.event(name, id));
     }
 
-    private static void respond(Exchange exchange, StreamName name, String what, Future<Erasures.Result> erasing) {
+    private static void respond(Exchange exchange, StreamName name, String what, Future<Seam> erasing) {
         String token = exchange.caller().name();
         String who =
                 (token.isEmpty() ? "a client" : "token '" + token + "'") + " at " + exchange.request.remoteAddress();
@@ -82,9 +82,9 @@ final class EraseRoutes {
                 LOG.info("{} has erased {} of stream '{}'", who, what, name);
             }
         });
-        exchange.on(erasing, result -> {
+        exchange.on(erasing, seam -> {
             JsonOut json = new JsonOut(512).ascii("{\"stream\":").string(name.value());
-            state(result.seam(), json);
+            state(seam, json);
             exchange.json(200, json.ascii("}"));
         });
     }

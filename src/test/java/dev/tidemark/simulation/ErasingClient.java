@@ -334,7 +334,7 @@ final class ErasingClient {
         return site.send(name, "erase " + id, backend -> backend.erasures().event(name, text(id)))
                 .onSuccess(done -> {
                     world.note("erasures");
-                    erasedIn = done.seam().generation();
+                    erasedIn = done.generation();
                     look();
                     if (isUnharmedSince(lossesThen)) {
                         erased.add(id);
@@ -362,7 +362,7 @@ final class ErasingClient {
                         backend -> backend.erasures().before(name, bound))
                 .onSuccess(done -> {
                     world.note(cursor == null ? "erasures before an id" : "erasures before a cursor");
-                    erasedIn = done.seam().generation();
+                    erasedIn = done.generation();
                     look();
                     // A window may still sort later appends before the bound. The erasure doesn't concern those.
                     if (passed != null && isUnharmedSince(lossesThen)) {

@@ -4,7 +4,6 @@ import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.cli.terminal.TimeArgument;
-import dev.tidemark.client.Erased;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
 import dev.tidemark.client.ReadRange;
@@ -71,7 +70,7 @@ public final class EraseCommand extends StreamCommand {
         if (!yes && !(terminal.canAsk() && terminal.agrees(question))) {
             throw CommandFailure.refused("nothing was erased; --yes erases " + events + moment);
         }
-        Erased erased = server.ask(client -> id != null
+        var unused = server.ask(client -> id != null
                 ? client.erase(name, bound)
                 : time == null ? client.eraseBefore(name, bound) : client.eraseBefore(name, time));
         terminal.print(stream + ": " + events + " erased" + (time == null ? "" : "," + moment) + "\n");
@@ -80,7 +79,6 @@ public final class EraseCommand extends StreamCommand {
             terminal.note("if retention has pruned events before that bound, the request is recorded for them:"
                     + " after the next backup, no restore brings them back");
         }
-        erased.hint().ifPresent(terminal::note);
     }
 
     /** Shows the beginning of the event, because the same id may belong to another event in another stream. */
