@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * attributes   "settings":{"live_max_age":"1h","stripes":1,"roll":"daily"},"adopt":{…},"key_ends":{…},
  *              "member":{"index":0,"state":"live"},"life":{"from":1764440000123,"key_gone":0,"idle_from":1},"after_loss":1764430000456,
  *              "events_format":7,"losses":[{"stripe":0,"from":"…-0","through":"…-4","ordinal":4,"passed_over":true}],
- *              "erasure":{…},"revision":3
+ *              "collected":"orders/","erasure":{…},"revision":3
  * </pre>
  *
  * An attribute that is null, empty or 0 is left out. Both texts begin with a {@link RecordChecksum}. The shared queue
@@ -167,6 +167,9 @@ public final class RecordText {
         if (record.replaces()) {
             json.put("replaces", true);
         }
+        if (record.collected() != null) {
+            json.put("collected", record.collected());
+        }
         if (record.eventsFormat() != 0) {
             json.put("events_format", record.eventsFormat());
         }
@@ -209,7 +212,8 @@ public final class RecordText {
                         .map(RecordText::loss)
                         .toList(),
                 ErasureText.of(json.getJsonObject(ERASURE)),
-                json.getBoolean("replaces", false));
+                json.getBoolean("replaces", false),
+                json.getString("collected"));
     }
 
     private static JsonObject json(StoredLoss loss) {

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param eventsFormat the {@link StoredFormat} that the events need, such as those of a journal; 0 if the rest of the record determines the format
  * @param losses the newest one of each stripe that has had any, in the order of the stripes
  * @param replaces true if an earlier stream of this name is known to be deleted
+ * @param collected the prefix of a collection that has ended, and so lacks the setting {@code collect}; otherwise null
  */
 public record StreamRecord(
         StreamId id,
@@ -54,7 +55,8 @@ public record StreamRecord(
         int eventsFormat,
         List<StoredLoss> losses,
         Erasure erasure,
-        boolean replaces) {
+        boolean replaces,
+        @Nullable String collected) {
     /** Most individually erased events that a young stream may have, because each of its folds repeats the record. */
     private static final int YOUNG_SINGLES_MAX = 64;
 
@@ -117,7 +119,8 @@ public record StreamRecord(
                 eventsFormat,
                 losses,
                 erasure,
-                false);
+                false,
+                null);
     }
 
     /** The record of a stream without a {@link Life}. */
@@ -201,6 +204,17 @@ public record StreamRecord(
     /** The same revision, for a new stream whose name a deleted one had. */
     StreamRecord replacing() {
         return new Builder(this).build(same -> same.replaces = true);
+    }
+
+    /** The prefix of the streams whose copies this one has; null unless it is a collection, or has been one. */
+    public @Nullable String sourcePrefix() {
+        return settings.get(Setting.COLLECT) instanceof String prefix ? prefix : collected;
+    }
+
+    /** The same revision, which remembers the sources of an earlier record of this stream if it collects no more. */
+    public StreamRecord withSourcesOf(StreamRecord earlier) {
+        String prefix = settings.get(Setting.COLLECT) instanceof String ? null : earlier.sourcePrefix();
+        return new Builder(this).build(same -> same.collected = prefix);
     }
 
     /** The last position that an event of an earlier stream of this name may have; {@link Position#ZERO} if none is known. */
@@ -295,7 +309,7 @@ public record StreamRecord(
     }
 
     private StreamRecord revised(Consumer<Builder> change) {
-        return new Builder(this).build(change.andThen(next -> next.revision++));
+        return new Builder(this).build(change.andThen(next -> next.revision++)).withSourcesOf(this);
     }
 
     /** The settings that hold for as long as the stream exists. */
@@ -306,9 +320,9 @@ public record StreamRecord(
         return StreamSettings.DEFAULT.with(fixed);
     }
 
-    /** True for a collection and its checkpoints. They are never young, so that each owner knows them from its start. Also true for a large record. */
+    /** True for a collection, also an ended one, and its checkpoints. They are never young, so that each owner knows them from its start. Also true for a large record. */
     public boolean staysDirect() {
-        return settings.containsKey(Setting.COLLECT)
+        return sourcePrefix() != null
                 || id.name().isOfCheckpoints()
                 || !erasure.copies().isEmpty()
                 || erasure.singles().size() + erasure.aged().singles().size() > YOUNG_SINGLES_MAX;
@@ -370,6 +384,9 @@ public record StreamRecord(
         Erasure erasure = Erasure.NONE;
         boolean replaces;
 
+        @Nullable
+        String collected;
+
         /** Begins with a managed stream that was never changed. */
         Builder(StreamId id, Map<Setting, ?> settings, long createdMs) {
             this.id = id;
@@ -391,6 +408,7 @@ public record StreamRecord(
             losses = from.losses;
             erasure = from.erasure;
             replaces = from.replaces;
+            collected = from.collected;
         }
 
         StreamRecord build(Consumer<Builder> change) {
@@ -409,7 +427,8 @@ public record StreamRecord(
                     eventsFormat,
                     losses,
                     erasure,
-                    replaces);
+                    replaces,
+                    collected);
         }
     }
 }

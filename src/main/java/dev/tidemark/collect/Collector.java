@@ -109,7 +109,7 @@ final class Collector {
      * control character.
      */
     boolean hasSource(KeeperStream stream) {
-        return stream.name().value().startsWith(prefix) && !stream.settings().isCollection();
+        return stream.name().value().startsWith(prefix) && !stream.holdsCopies();
     }
 
     void advanced(KeeperStream source) {

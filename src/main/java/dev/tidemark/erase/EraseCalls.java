@@ -26,6 +26,23 @@ public interface EraseCalls {
 
     Future<Void> eraseEvent(StreamId stream, Position event);
 
+    /** A collection that copies no more events, and the prefix of its former sources. */
+    record Ended(StreamId id, String prefix) {}
+
+    /**
+     * The ended collections that have events in this shard.
+     *
+     * @param shards the number of shards. A collection with another number of members is about to end
+     */
+    Future<List<Ended>> endedCollections(int shards);
+
+    /**
+     * Erases the copies of a source's events in an ended collection.
+     *
+     * @param isSingle true for one event; false for all events up to {@code last}
+     */
+    Future<Void> eraseCopies(StreamId collection, StreamId source, Position last, boolean isSingle);
+
     /** Reports to a head that other members have erased events, so that its groups drop what they have read ahead. */
     Future<Void> erased(StreamId stream);
 }

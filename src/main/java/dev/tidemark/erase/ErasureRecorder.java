@@ -136,7 +136,7 @@ public final class ErasureRecorder implements EraseCalls {
                 .await(stream)
                 .compose(delivered -> stream.erasing.withoutCopying(() -> ports.streams()
                         .awaitCopiesUnderWay(stream)
-                        .compose(stored -> eraseCopies(stream, erased, isRepeated))
+                        .compose(stored -> eraseInCollections(stream, erased, isRepeated))
                         .compose(collections -> write(stream, change).map(collections))))
                 .compose(collections -> Future.join(Stream.concat(collections.stream(), Stream.of(stream))
                         .map(one -> ports.targetsOrRefuse().uploadRecord(one))
@@ -145,24 +145,52 @@ public final class ErasureRecorder implements EraseCalls {
     }
 
     /** Returns the collections, or their members in this shard, which has all copies of its own sources. */
-    private Future<List<KeeperStream>> eraseCopies(
+    private Future<List<KeeperStream>> eraseInCollections(
             KeeperStream source, ErasedCopies.Source erased, boolean isRepeated) {
         Generation generation = source.id().generation();
         List<KeeperStream> collections = ports.streams().collectionsOf(source).stream()
                 .flatMap(name -> Stream.ofNullable(ports.streams().find(new StreamName(name))))
                 .toList();
-        Function<KeeperStream, Future<Void>> erase =
-                collection -> collection.open().compose(opened -> {
-                    ErasedCopies more = ErasedCopies.of(generation, erased.withLastCopy(collection.newest()));
-                    return revise(collection, erasure -> withCopies(collection, erasure, more));
-                });
         return Future.join(collections.stream()
                         .filter(collection -> !erased.equals(ErasedCopies.Source.through(Position.ZERO)))
                         .filter(collection ->
                                 !isRepeated || !collection.erasure().copies().name(generation, erased))
-                        .map(collection -> erase.apply(collection).recover(failure -> asRetry(failure)))
+                        .map(collection ->
+                                addCopies(collection, generation, erased).recover(failure -> asRetry(failure)))
                         .toList())
                 .map(collections);
+    }
+
+    @Override
+    public Future<List<Ended>> endedCollections(int shards) {
+        return Future.succeededFuture().map(begun -> {
+            var unused = ports.targetsOrRefuse();
+            return ports.streams().view().stream()
+                    .filter(stream -> !stream.settings().isCollection()
+                            || stream.settings().spread() != shards)
+                    .flatMap(stream -> Stream.ofNullable(stream.record().sourcePrefix())
+                            .map(prefix -> new Ended(stream.id(), prefix)))
+                    .toList();
+        });
+    }
+
+    @Override
+    public Future<Void> eraseCopies(StreamId collection, StreamId source, Position last, boolean isSingle) {
+        ErasedCopies.Source erased = isSingle ? ErasedCopies.Source.single(last) : ErasedCopies.Source.through(last);
+        return of(
+                collection,
+                stream -> (stream.erasure().copies().name(source.generation(), erased)
+                                ? Future.succeededFuture()
+                                : addCopies(stream, source.generation(), erased))
+                        .compose(recorded -> ports.targetsOrRefuse().uploadRecord(stream))
+                        .mapEmpty());
+    }
+
+    private Future<Void> addCopies(KeeperStream collection, Generation source, ErasedCopies.Source erased) {
+        return collection.open().compose(opened -> {
+            ErasedCopies more = ErasedCopies.of(source, erased.withLastCopy(collection.newest()));
+            return revise(collection, erasure -> withCopies(collection, erasure, more));
+        });
     }
 
     /** The client must not take a collection's "not found" for that of its own stream. */
@@ -180,8 +208,11 @@ public final class ErasureRecorder implements EraseCalls {
             next = next.withoutCopiesThrough(ports.reads().prunedThrough(collection));
         }
         if (isTooLarge(erasure, next)) {
-            throw conflict("collection '" + collection.name() + "' has recorded as many erasures as are allowed ("
-                    + SINGLES_MAX + "); erasing its events before an id makes room");
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    "collection '" + collection.name()
+                            + "' keeps its copies, because it has recorded as many erasures as are allowed ("
+                            + SINGLES_MAX + "); erase its events before an id to make room, and repeat the request");
         }
         return next;
     }

@@ -13,9 +13,11 @@ import dev.tidemark.read.Seam;
 import dev.tidemark.read.View;
 import dev.tidemark.retention.FoldRequests;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToIntBiFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -28,12 +30,15 @@ public final class Erasures {
     static final String RECORDED = "the request is recorded: after the next backup, no restore brings the event back";
 
     private final BiFunction<StreamName, Integer, EraseCalls> members;
+    private final EndedCollections endedCollections;
     private final Reads reads;
     private final FoldRequests folds;
 
-    /** @param members returns the shard of a member; a stream that isn't spread counts as member 0 */
-    public Erasures(BiFunction<StreamName, Integer, EraseCalls> members, Reads reads, FoldRequests folds) {
-        this.members = members;
+    /** @param shardOf returns the number of a member's shard; a stream that isn't spread counts as member 0 */
+    public Erasures(
+            List<EraseCalls> shards, ToIntBiFunction<StreamName, Integer> shardOf, Reads reads, FoldRequests folds) {
+        members = (name, member) -> shards.get(shardOf.applyAsInt(name, member));
+        endedCollections = new EndedCollections(shards, id -> members.apply(id.name(), 0));
         this.reads = reads;
         this.folds = folds;
     }
@@ -54,20 +59,26 @@ public final class Erasures {
 
     private Future<Seam> old(StreamName name, ReadRequest newest) {
         return run(name, target -> {
-            StreamId id = target.id();
-            Position bound = newest.bounds(id.generation()).through();
-            if (target.members() == 1) {
-                return members.apply(name, 0).eraseThrough(id, bound);
-            }
-            // A call that failed halfway has hidden the events of all members, and only some have erased them.
-            return reads.scan(name, newest)
-                    .compose(scan -> FirstEvent.find(scan, true))
-                    .compose(found -> makeFinal(name, found.event())
-                            .map(seam -> boundOfMembers(Position.min(found.newest(), bound), bound, seam)))
-                    .compose(last -> Future.join(IntStream.range(0, target.members())
-                            .mapToObj(member -> members.apply(name, member).eraseThrough(id, last))
-                            .toList()));
+            Position bound = newest.bounds(target.id().generation()).through();
+            return eraseThrough(target, newest, bound)
+                    .compose(erased -> endedCollections.erase(target.id(), bound, false));
         });
+    }
+
+    private Future<?> eraseThrough(EraseCalls.Target target, ReadRequest newest, Position bound) {
+        StreamId id = target.id();
+        StreamName name = id.name();
+        if (target.members() == 1) {
+            return members.apply(name, 0).eraseThrough(id, bound);
+        }
+        // A call that failed halfway has hidden the events of all members, and only some have erased them.
+        return reads.scan(name, newest)
+                .compose(scan -> FirstEvent.find(scan, true))
+                .compose(found -> makeFinal(name, found.event())
+                        .map(seam -> boundOfMembers(Position.min(found.newest(), bound), bound, seam)))
+                .compose(last -> Future.join(IntStream.range(0, target.members())
+                        .mapToObj(member -> members.apply(name, member).eraseThrough(id, last))
+                        .toList()));
     }
 
     /** @param last the newest event up to the bound, readable or not. Without one, the request may still concern pruned events */
@@ -92,9 +103,12 @@ public final class Erasures {
                     ? Future.succeededFuture()
                     : reads.event(name, id)
                             .transform(found -> makeFinal(name, found.succeeded() ? event : Position.ZERO));
-            return isFinal.compose(
+            Future<Void> erased = isFinal.compose(
                     ready -> members.apply(name, EventId.of(event).node() % target.members())
                             .eraseEvent(target.id(), event));
+            return erased.transform(ended -> ended.succeeded() || isRecorded(ended.cause())
+                    ? endedCollections.erase(target.id(), event, true).compose(copies -> erased)
+                    : erased);
         });
     }
 
@@ -114,7 +128,7 @@ public final class Erasures {
     }
 
     /** Reports a failed erasure too, because one that the tier lacks is in effect all the same. */
-    private static Future<?> reportAfter(Future<?> erasing, Supplier<Future<?>> report) {
+    static Future<?> reportAfter(Future<?> erasing, Supplier<Future<?>> report) {
         return erasing.transform(ended -> Future.join(erasing, report.get()));
     }
 

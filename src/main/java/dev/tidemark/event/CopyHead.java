@@ -2,6 +2,7 @@ package dev.tidemark.event;
 
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.json.JsonScanner;
+import dev.tidemark.event.json.MalformedBody;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -47,10 +48,16 @@ public final class CopyHead {
                 || !new String(bytes, from, STREAM.length(), StandardCharsets.ISO_8859_1).equals(STREAM)) {
             return -1;
         }
-        int rest = new JsonScanner(bytes).string(from + STREAM.length(), from + length);
-        int at = new String(bytes, rest, Math.min(BYTES_MAX, from + length - rest), StandardCharsets.ISO_8859_1)
-                .indexOf(CURSOR);
-        return at < 0 ? -1 : rest + at + CURSOR.length();
+        int rest;
+        try {
+            rest = new JsonScanner(bytes).string(from + STREAM.length(), from + length);
+        } catch (MalformedBody noCopy) {
+            // Clients may append to an ended collection that has no finish.
+            return -1;
+        }
+        String head = new String(bytes, rest, Math.min(BYTES_MAX, from + length - rest), StandardCharsets.ISO_8859_1);
+        int at = head.indexOf(CURSOR);
+        return at < 0 || head.indexOf('"', at + CURSOR.length()) < 0 ? -1 : rest + at + CURSOR.length();
     }
 
     private static int cursorEnd(byte[] bytes, int start) {

@@ -211,6 +211,11 @@ public final class KeeperStream implements LiveStream {
         return entry.record();
     }
 
+    /** True for a collection, also for one that has ended. */
+    public boolean holdsCopies() {
+        return record().sourcePrefix() != null;
+    }
+
     @Override
     public @Nullable Adoption adoption() {
         return entry.record().adoption();

@@ -64,6 +64,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -270,8 +271,10 @@ public final class ClusterNode {
                                 relays::countParked),
                         reads,
                         new Erasures(
-                                (name, member) ->
-                                        calls.at(Spread.shardOf(name, member, calls.count()), EraseCalls.class),
+                                IntStream.range(0, calls.count())
+                                        .mapToObj(shard -> calls.at(shard, EraseCalls.class))
+                                        .toList(),
+                                (name, member) -> Spread.shardOf(name, member, calls.count()),
                                 reads,
                                 reads),
                         groups,

@@ -615,7 +615,7 @@ public final class Shard {
                         return ids.lastRunIfBehindIdsMs();
                     }
                 },
-                new Erasures((name, member) -> recorder, reads, this::foldNow),
+                new Erasures(List.of(recorder), (name, member) -> 0, reads, this::foldNow),
                 groups,
                 journals.overview(groups),
                 health,

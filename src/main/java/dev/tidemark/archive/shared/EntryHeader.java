@@ -136,7 +136,8 @@ record EntryHeader(
                 record.eventsFormat(),
                 record.losses(),
                 record.erasure(),
-                record.replaces());
+                record.replaces(),
+                record.collected());
         return new EntryHeader(
                 kind,
                 name,
@@ -201,7 +202,8 @@ record EntryHeader(
                 template.eventsFormat(),
                 template.losses(),
                 template.erasure(),
-                template.replaces());
+                template.replaces(),
+                template.collected());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 

@@ -366,14 +366,15 @@ public final class Backup {
         record(
                 stream,
                 RecordText.file(new StreamRecord(
-                        head.id(),
-                        head.settings(),
-                        head.createdMs(),
-                        /* deleted= */ false,
-                        /* adoption= */ null,
-                        head.revision(),
-                        /* keyEnds= */ null,
-                        /* membership= */ null)));
+                                head.id(),
+                                head.settings(),
+                                head.createdMs(),
+                                /* deleted= */ false,
+                                /* adoption= */ null,
+                                head.revision(),
+                                /* keyEnds= */ null,
+                                /* membership= */ null)
+                        .withSourcesOf(head)));
     }
 
     /**

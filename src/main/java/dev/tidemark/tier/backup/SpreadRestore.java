@@ -128,6 +128,7 @@ final class SpreadRestore {
                         /* membership= */ null)
                 .withEventsFormat(whole.storedFormat() >= StoredFormat.COLLECTIONS ? whole.storedFormat() : 0)
                 .withEventsFormat(eventsFormat)
+                .withSourcesOf(whole)
                 .with(erasure);
         StreamRecord.Life life = whole.life();
         record = life == null ? record : record.with(life);

@@ -250,19 +250,20 @@ public final class UndeletedView implements ObjectStore {
         settings.putAll(record.settings());
         settings.computeIfPresent(Setting.EXPIRE_AT, (key, at) -> at instanceof Long ms && ms <= nowMs ? null : at);
         return new StreamRecord(
-                record.id(),
-                settings,
-                record.createdMs(),
-                false,
-                record.adoption(),
-                record.revision() + 1,
-                record.keyEnds(),
-                record.membership(),
-                record.lifeAfter(nowMs, 0, record.keyGoneMs()),
-                record.afterLoss(),
-                record.eventsFormat(),
-                record.losses(),
-                record.erasure());
+                        record.id(),
+                        settings,
+                        record.createdMs(),
+                        false,
+                        record.adoption(),
+                        record.revision() + 1,
+                        record.keyEnds(),
+                        record.membership(),
+                        record.lifeAfter(nowMs, 0, record.keyGoneMs()),
+                        record.afterLoss(),
+                        record.eventsFormat(),
+                        record.losses(),
+                        record.erasure())
+                .withSourcesOf(record);
     }
 
     private void hide(ObjectStore part, BackupGeneration stream) throws IOException {
