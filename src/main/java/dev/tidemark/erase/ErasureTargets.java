@@ -17,7 +17,10 @@ public interface ErasureTargets {
     /** Folds a stream's final events without waiting for the tier, and returns the watermark. */
     Future<Position> fold(LiveStream stream);
 
-    /** Completes when the tier has a stream's record. Fails with a retryable problem after some seconds. */
+    /**
+     * Completes when the tier has a stream's record, and a single server's external Redis knows of the erasure. Fails
+     * with a retryable problem after some seconds without the tier.
+     */
     Future<?> uploadRecord(LiveStream stream);
 
     // ---- Redis

@@ -88,6 +88,11 @@ public final class ShardIds {
             return Future.succeededFuture();
         }
 
+        /** Lets later starts of a single server notice a data directory from before an erasure. Never fails. */
+        default Future<Void> keepErasure() {
+            return Future.succeededFuture();
+        }
+
         /**
          * Writes the last reservation to the Redis of a cluster's shard. If Redis has lost the stored reservation,
          * nothing is written without {@link #allowNewReservation}, because its absence shows that loss to the next
@@ -444,6 +449,11 @@ public final class ShardIds {
      */
     public Future<Void> deleted(StreamId stream) {
         return store.keepDeletion(stream);
+    }
+
+    /** Records that an erasure was requested. Call it after the erasure is on disk. Never fails. */
+    public Future<Void> erased() {
+        return store.keepErasure();
     }
 
     /**

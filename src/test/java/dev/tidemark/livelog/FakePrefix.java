@@ -521,6 +521,11 @@ public final class FakePrefix implements LiveLog {
         return run("progress " + name, () -> redis.texts.put(PROGRESS + name, text));
     }
 
+    /** Removes a mark of {@link #markProgress}, as an operator does with {@code HDEL}. */
+    public static void dropProgress(FakeLiveLog redis, String name) {
+        redis.texts.remove(PROGRESS + name);
+    }
+
     @Override
     public Future<Map<String, String>> progress() {
         return ask("progress", () -> redis.fields(PROGRESS));

@@ -4,6 +4,9 @@ import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.simulation.machine.DiskImage;
@@ -11,9 +14,11 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A single server's data directory and its external Redis each expose an older copy of the other. */
@@ -152,6 +157,47 @@ class OlderCopiesTest {
             s.stopAndStart();
             s.assertLacks("s", lost, "one", "two");
             s.assertWhole("newer");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        FOLDERS + ",id",
+        FOLDERS + ",before",
+        FOLDERS + ",deletion",
+        YOUNG + ",id",
+        YOUNG + ",before",
+        YOUNG + ",deletion"
+    })
+    void aSnapshotFromBeforeAnErasureOrADeletionIsRefused(String settings, String removal) throws Exception {
+        play(SERVER, settings, s -> {
+            s.archive("earlier", "one");
+            s.delete("earlier");
+            List<Position> ids = ErasingScriptsTest.append(s, "a b");
+            s.run(30_000);
+            DiskImage before = new DiskImage(s.site.data);
+            switch (removal) {
+                case "id" -> ErasingScriptsTest.erase(s, ids.get(0));
+                case "before" -> ErasingScriptsTest.eraseBefore(s, ids.get(1));
+                default -> s.delete("s");
+            }
+            s.kill();
+            DiskImage after = new DiskImage(s.directory());
+
+            before.putBack(s.directory());
+            for (int tries = 0; tries < 2; tries++) {
+                assertTrue(s.site.tryStart().contains("would come back"));
+            }
+
+            after.putBack(s.directory());
+            s.start();
+            assertFalse(s.has("s") && s.read("s").events().contains("<<a>>"));
+
+            s.kill();
+            before.putBack(s.directory());
+            s.acceptOlderCopy();
+            s.start();
+            assertEquals(ErasingScriptsTest.marked("a b"), s.read("s").events());
         });
     }
 

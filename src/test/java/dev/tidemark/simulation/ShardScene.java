@@ -180,6 +180,11 @@ final class ShardScene extends ScriptedClient {
         world.failingRequestsPercent = before;
     }
 
+    /** Removes the marker by which Redis refuses a data directory from before an erasure or a deletion. */
+    void acceptOlderCopy() {
+        FakePrefix.dropProgress(world.redis, "removal");
+    }
+
     void emptyRedis() {
         world.emptyRedis();
         model.lose(false);

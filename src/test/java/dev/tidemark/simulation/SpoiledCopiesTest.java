@@ -15,6 +15,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.livelog.FakePrefix;
 import dev.tidemark.simulation.machine.DiskImage;
 import dev.tidemark.tier.MemoryStore;
 import dev.tidemark.tier.backup.BackupCheck;
@@ -636,6 +637,7 @@ class SpoiledCopiesTest {
             server.delete("deleted");
             settleAndStop(server);
             Files.delete(server.directory().resolve("deleted"));
+            FakePrefix.dropProgress(server.world.redis, "removal");
             server.settings.put("tier.url", ShardScene.TIER);
             server.start();
             server.site.run(SETTLED_MS);

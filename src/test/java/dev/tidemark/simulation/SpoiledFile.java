@@ -3,6 +3,7 @@ package dev.tidemark.simulation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.livelog.FakePrefix;
 import dev.tidemark.simulation.machine.DiskImage;
 import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
@@ -35,6 +36,7 @@ final class SpoiledFile {
     private final Map<String, Map<Position, String>> events = new TreeMap<>();
 
     private String fault = "no fault";
+    private boolean hasDeleted;
 
     SpoiledFile(ScriptedClient server, boolean hasTier) {
         this.server = server;
@@ -47,6 +49,7 @@ final class SpoiledFile {
         workAndEnd();
         DiskImage older = new DiskImage(server.directory());
         Set<String> olderStreams = Set.copyOf(events.keySet());
+        hasDeleted = false;
         server.start();
         workAndEnd();
         DiskImage whole = new DiskImage(server.directory());
@@ -65,6 +68,10 @@ final class SpoiledFile {
             fault = "the whole directory is older";
             world.note(fault);
             older.putBack(server.directory());
+            if (hasDeleted) {
+                world.check(site.tryStart().contains("would come back"), "%s, and undoes a deletion", fault);
+                FakePrefix.dropProgress(world.redis, "removal");
+            }
         } else {
             older.spoil(server.directory(), file, how, world.random);
         }
@@ -154,6 +161,7 @@ final class SpoiledFile {
     private void compact() throws IOException {
         server.archive("passing", "x");
         server.delete("passing");
+        hasDeleted = true;
         site.run(SETTLED_MS);
     }
 

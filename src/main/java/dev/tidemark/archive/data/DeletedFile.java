@@ -22,6 +22,8 @@ import java.util.Set;
  * older copy. Or the stream exists, and its disk isn't mounted. This list decides between the two, so that the start
  * repeats the deletion only in the first case.
  *
+ * <p>With an external Redis, each erasure adds a random number too, by which Redis exposes an older copy of the file.
+ *
  * <p>Each entry is the stream's generation, a random number of 8 bytes. So the list reveals no names, and needs no
  * checksum: a damaged entry is very unlikely to match any stream. A full file is renamed to {@code deleted.old}, which
  * replaces the previous file of that name. Look-ups search both files.

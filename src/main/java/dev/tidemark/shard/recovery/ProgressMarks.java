@@ -2,11 +2,14 @@ package dev.tidemark.shard.recovery;
 
 import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.data.ReservationFile.Progress;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that a single server's reservation file or its external Redis was replaced by an older copy. Each of the two
@@ -25,6 +28,9 @@ import java.util.concurrent.TimeUnit;
  * <p>If Redis goes back while the server runs, the next beat overwrites the evidence. The start's marker is written
  * only once, so it still shows later that Redis has gone back to before that start ({@link #lacksStart}).
  *
+ * <p>A third marker, {@code removal <id of the data directory> <number>}, has the newest entry of the directory's list of
+ * deletions and erasures. A directory that lacks this entry would undo one of them.
+ *
  * <p>No append waits for any of this. Any thread.
  */
 public final class ProgressMarks {
@@ -39,6 +45,7 @@ public final class ProgressMarks {
 
     private static final String START = "start";
     private static final String BEAT = "beat";
+    private static final String REMOVAL = "removal";
 
     private final LiveLog redis;
     /** The id of the data directory. */
@@ -67,6 +74,8 @@ public final class ProgressMarks {
     private long writtenNs;
 
     private Future<Void> beating = Future.succeededFuture();
+    /** The newest removal, until Redis has confirmed its marker. */
+    private @Nullable Generation unmarked;
 
     /**
      * Compares Redis with the file, which the caller must have read, and writes this start's marker. A Redis that is
@@ -81,6 +90,14 @@ public final class ProgressMarks {
                     ? Future.succeededFuture(marks)
                     : redis.markProgress(START, directory + " " + marks.start).map(marks);
         });
+    }
+
+    /** The number in the marker of a directory's newest deletion or erasure; empty if Redis has none. */
+    public static Future<Optional<Generation>> lastRemoval(LiveLog redis, String directory) {
+        return redis.progress()
+                .map(texts -> Optional.ofNullable(texts.get(REMOVAL))
+                        .filter(text -> text.startsWith(directory + " "))
+                        .map(text -> Generation.parseOrNull(text.substring(directory.length() + 1))));
     }
 
     private ProgressMarks(
@@ -158,7 +175,32 @@ public final class ProgressMarks {
             beating = redis.markProgress(
                             BEAT,
                             directory + " " + number + " " + file.progress().writes() + " " + highMs)
-                    .onSuccess(written -> confirmed(number));
+                    .onSuccess(written -> confirmed(number))
+                    .compose(written -> markRemoval());
+        }
+    }
+
+    /**
+     * Writes the marker of a deletion or an erasure whose number is on disk. Never fails, because a later heartbeat
+     * repeats the write.
+     */
+    public synchronized Future<Void> removed(Generation number) {
+        unmarked = number;
+        return markRemoval();
+    }
+
+    private synchronized Future<Void> markRemoval() {
+        Generation number = unmarked;
+        return number == null
+                ? Future.succeededFuture()
+                : redis.markProgress(REMOVAL, directory + " " + number)
+                        .onSuccess(written -> marked(number))
+                        .otherwiseEmpty();
+    }
+
+    private synchronized void marked(Generation number) {
+        if (number.equals(unmarked)) {
+            unmarked = null;
         }
     }
 

@@ -8,6 +8,7 @@ import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.shard.recovery.ProgressMarks;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -19,10 +20,15 @@ import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Remembers the deletions of a single server, and repeats them at a start if an older copy of Redis has undone them. Any thread. */
+/**
+ * Remembers the deletions of a single server, and repeats them at a start if an older copy of Redis has undone them. An
+ * external Redis gets the newest entry, which shows a start that the directory is the older copy. For that, each
+ * erasure adds a random number. Any thread.
+ */
 final class DeletedStreams {
     private static final Logger LOG = LoggerFactory.getLogger(DeletedStreams.class);
 
@@ -31,7 +37,7 @@ final class DeletedStreams {
 
     // Guarded by this object.
     private final List<Generation> waiting = new ArrayList<>();
-    private Future<Void> lastWrite = Future.succeededFuture();
+    private Future<Boolean> lastWrite = Future.succeededFuture(true);
 
     DeletedStreams(Vertx vertx, DeletedFile file) {
         this.vertx = vertx;
@@ -39,19 +45,36 @@ final class DeletedStreams {
     }
 
     /**
-     * Records a deletion. Deletions that arrive during a write share the next one. Never fails, because deletions must
-     * work on a full disk.
+     * Records a deletion or an erasure. Those that arrive during a write share the next one. Never fails, because both
+     * must work on a full disk.
+     *
+     * @param marks null if Redis is the server's own
      */
-    synchronized Future<Void> add(StreamId stream) {
-        waiting.add(stream.generation());
+    Future<Void> add(Generation number, @Nullable ProgressMarks marks) {
+        return write(number)
+                .compose(isWritten -> isWritten && marks != null ? marks.removed(number) : Future.succeededFuture());
+    }
+
+    private synchronized Future<Boolean> write(Generation number) {
+        waiting.add(number);
         // The first waiting deletion schedules a write, which takes all that wait by then.
         if (waiting.size() == 1) {
             lastWrite = lastWrite
                     .compose(before -> vertx.executeBlocking(Executors.callable(() -> file.add(takeWaiting())), false))
                     .onFailure(failure -> LOG.warn("{}", failure.getMessage()))
-                    .transform(written -> Future.succeededFuture());
+                    .transform(written -> Future.succeededFuture(written.succeeded()));
         }
         return CallerContext.of(vertx).here(lastWrite);
+    }
+
+    /** Refuses the start of a directory that lacks the newest deletion or erasure that Redis knows of. Blocking I/O. */
+    void checkHas(Generation lastRemoval) {
+        if (file.among(Set.of(lastRemoval)).isEmpty()) {
+            throw new IllegalStateException("the data directory is an older copy, or has lost its file 'deleted': Redis"
+                    + " knows of a later deletion or erasure, whose events would come back. Start on the newer"
+                    + " directory. To accept that instead, run HDEL PREFIX:progress removal in Redis, and repeat the"
+                    + " deletions and erasures since the copy: docs/own-redis.md#backups-and-snapshots");
+        }
     }
 
     private synchronized List<Generation> takeWaiting() {

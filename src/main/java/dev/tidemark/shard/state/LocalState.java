@@ -55,6 +55,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalState implements ShardState {
 
     private final Vertx vertx;
+    private final RandomGenerator random;
     private final OpenedState openedState;
     private final FormatGate formats;
     private final DeletedStreams deleted;
@@ -75,7 +77,7 @@ public final class LocalState implements ShardState {
     private volatile boolean hasTier;
 
     private LocalState(
-            Vertx vertx,
+            Machine machine,
             OpenedState openedState,
             DeletedStreams deleted,
             @Nullable ProgressMarks marks,
@@ -83,8 +85,9 @@ public final class LocalState implements ShardState {
         isUnmarked = () -> !mayMarkStand;
         this.marks = marks;
         this.deleted = deleted;
+        vertx = machine.vertx();
+        random = machine.random();
         formats = new FormatMarks(vertx, openedState.data()::mark);
-        this.vertx = vertx;
         this.openedState = openedState;
     }
 
@@ -180,23 +183,26 @@ public final class LocalState implements ShardState {
                                         new OpenedState.Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
                             }));
                 })
-                .compose(openedState -> compare(openedState, machine)
-                        .map(marks -> new LocalState(vertx, openedState, deleted, marks, mayMarkStand.get())));
+                .compose(openedState -> compare(openedState, deleted, machine)
+                        .map(marks -> new LocalState(machine, openedState, deleted, marks, mayMarkStand.get())));
     }
 
     /**
      * Compares the directory with an external Redis. Null for the server's own Redis, whose files are part of each copy
      * of the directory.
      */
-    private static Future<@Nullable ProgressMarks> compare(OpenedState openedState, Machine machine) {
+    private static Future<@Nullable ProgressMarks> compare(
+            OpenedState openedState, DeletedStreams deleted, Machine machine) {
         ReservationFile file = openedState.data().reservation();
         return openedState.live().child() != null
                 ? Future.succeededFuture()
-                : machine.vertx()
-                        .executeBlocking(Executors.callable(() -> {
+                : ProgressMarks.lastRemoval(
+                                openedState.live().liveLog(), openedState.data().id())
+                        .compose(removal -> machine.vertx().executeBlocking(Executors.callable(() -> {
+                            removal.ifPresent(deleted::checkHas);
                             // Reading loads the file's progress, which ProgressMarks compares with Redis.
                             var unused = file.read();
-                        }))
+                        })))
                         .compose(read -> ProgressMarks.open(
                                 openedState.live().liveLog(), openedState.data().id(), file, machine.clock()));
     }
@@ -379,7 +385,12 @@ public final class LocalState implements ShardState {
 
     @Override
     public Future<Void> keepDeletion(StreamId stream) {
-        return deleted.add(stream);
+        return deleted.add(stream.generation(), marks);
+    }
+
+    @Override
+    public Future<Void> keepErasure() {
+        return marks == null ? Future.succeededFuture() : deleted.add(Generation.random(random), marks);
     }
 
     @Override

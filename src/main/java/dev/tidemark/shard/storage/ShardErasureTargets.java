@@ -79,7 +79,7 @@ final class ShardErasureTargets implements ErasureTargets {
 
     @Override
     public Future<?> uploadRecord(LiveStream stream) {
-        return inTier(tier -> tier.uploadRecord(stream));
+        return Future.join(dependencies.ids().erased(), inTier(tier -> tier.uploadRecord(stream)));
     }
 
     /** Folds, so that Redis is trimmed. Uploads first if trims wait for the tier, and the tier responds. */
