@@ -330,6 +330,15 @@ public final class ErasureRecorder implements EraseCalls {
         });
     }
 
+    /** Has all erasures of a stream swept again. */
+    Future<Void> sweepAgain(StreamId id) {
+        LOG.warn("a file of {} has erased events again, and will be swept", id);
+        return of(
+                id,
+                stream ->
+                        write(stream, erasure -> erasure.restamped(ports.clock().wallMs())));
+    }
+
     /** Records the first event after the horizon, once that is archived. */
     Future<Void> recordNextEvent(KeeperStream stream) {
         Position last = stream.erasure().through();

@@ -1,10 +1,12 @@
 package dev.tidemark.erase;
 
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
+import java.util.List;
 
 /**
  * The storage of a shard that may hold erased payloads: Redis, the shared queue, folders and segments. Futures complete
@@ -40,6 +42,12 @@ public interface ErasureTargets {
     Future<?> sweepQueue();
 
     // ---- a stream's own files
+
+    /**
+     * Reads the newest events with {@code from <= id <= last} from a stream's folder, as they are stored, and in rising
+     * order. Large events make the page shorter.
+     */
+    Future<List<Event>> newestInFolder(StreamId stream, Position from, Position last, int eventsMax);
 
     Future<?> sweepFolder(LiveStream stream, Erasure erasure);
 

@@ -243,6 +243,21 @@ public record Erasure(
                 : this;
     }
 
+    /** The same erasures with a new stamp, so that all are swept again. */
+    public Erasure restamped(long nowMs) {
+        long stamp = Math.max(nowMs, stamp() + 1);
+        NavigableMap<Position, Long> all = new TreeMap<>(singles);
+        all.replaceAll((event, old) -> stamp);
+        return new Erasure(
+                horizon.stamp == 0 ? horizon : new Horizon(horizon.last, horizon.events, horizon.next, stamp),
+                all,
+                proofs,
+                swept,
+                isSwept() ? stamp : sinceMs,
+                aged,
+                ErasedCopies.of(copies.sources(), stamp));
+    }
+
     /** @param beganMs time at which the sweep took the erasures up to that stamp */
     public Erasure sweptThrough(long stamp, long beganMs) {
         return new Erasure(horizon, singles, proofs, stamp, stamp() > stamp ? beganMs : 0, aged, copies);

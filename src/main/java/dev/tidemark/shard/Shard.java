@@ -6,6 +6,7 @@ import dev.tidemark.archive.LongFiles;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.Health;
 import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.collect.CollectPorts;
 import dev.tidemark.collect.CollectedReads;
 import dev.tidemark.collect.ShardCollections;
@@ -15,6 +16,7 @@ import dev.tidemark.erase.ErasePorts;
 import dev.tidemark.erase.ErasureRecorder;
 import dev.tidemark.erase.Erasures;
 import dev.tidemark.erase.LateLimit;
+import dev.tidemark.erase.ReturnedPayloads;
 import dev.tidemark.erase.Sweeper;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
@@ -152,6 +154,7 @@ public final class Shard {
     private final Sweeper sweeper;
     private final ErasureRecorder recorder;
     private final AgeEraser ageEraser;
+    private final ReturnedPayloads returned;
 
     /**
      * Starts a shard with the streams of {@code state}. The shard then serves requests; {@link #beginWork} starts its
@@ -283,6 +286,7 @@ public final class Shard {
         recorder = new ErasureRecorder(erasing, sweeper, ShardCollections::proofOf);
         storage.repeatErasuresWith(recorder::repeat);
         ageEraser = new AgeEraser(erasing, recorder, removals);
+        returned = new ReturnedPayloads(erasing, recorder);
         lives = new LifetimeRound(
                 streams.lifetimes,
                 keepers,
@@ -481,7 +485,12 @@ public final class Shard {
         };
         streams.watch(changed);
         streams.watchStorage(changed);
-        streams.watchYoung(sweeper::track);
+        // A cluster's owner begins with a new directory, into which nobody has put a file.
+        Consumer<StreamRecord> found =
+                opened.tierOwner() == null && interim().isEmpty() ? returned::found : record -> {};
+        streams.view().forEach(stream -> found.accept(stream.record()));
+        streams.watchYoung(found.andThen(sweeper::track));
+        work.every(BackgroundWork.OFTEN_MS, "files can't be searched for erased events", returned::tick);
         sweeper.periodicJobs().forEach(job -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", job));
         work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", ageEraser::tick);
     }

@@ -13,11 +13,14 @@ import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A confirmed erasure or deletion outlasts a file that is put back, and the loss of the disk. */
 class ErasuresHoldTest {
@@ -76,6 +80,54 @@ class ErasuresHoldTest {
             s.run(20_000);
             assertEquals(marked("e"), s.read("s").events());
             assertEquals(1, (long) s.call(backend -> backend.reads().length(S)));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {FOLDERS, YOUNG})
+    void anEventThatWasErasedInAGapLeavesTheFileThatIsPutBack(String settings) throws Exception {
+        play(SERVER, settings, s -> {
+            Moved moved = moveNewestFileAway(s, Map.of("stripes", 2));
+            erase(s, moved.ids.get(0));
+            s.run(120_000);
+            moved.putBack(s);
+            s.run(120_000);
+            assertEquals(
+                    Set.copyOf(marked("a b d")), Remains.in(s.world, s.site).keySet());
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"s,id," + FOLDERS, "s,before," + FOLDERS, "all,id," + FOLDERS, "s,id," + YOUNG})
+    void aFileFromBeforeTheSweepIsSweptAgain(String stream, String way, String settings) throws Exception {
+        play(SERVER, settings, s -> {
+            if (stream.equals("all")) {
+                s.create("all", Map.of("collect", "s"));
+            }
+            List<Position> ids = append(s, "a b");
+            s.flood("s", 2_000);
+            s.run(60_000);
+            s.stop();
+            Path file = SpoiledCopiesTest.oldestFile(s, stream);
+            Moved older = new Moved(s.directory().relativize(file).toString(), Files.readAllBytes(file), ids);
+            s.start();
+            if (way.equals("id")) {
+                erase(s, ids.get(0));
+            } else {
+                ErasingScriptsTest.eraseBefore(s, ids.get(1));
+            }
+            s.run(120_000);
+            assertEquals(Set.of("<<b>>"), Remains.in(s.world, s.site).keySet());
+
+            Erasure swept = s.kept(stream).erasure();
+            s.stopAndStart();
+            s.run(120_000);
+            assertEquals(swept, s.kept(stream).erasure());
+
+            older.putBack(s);
+            s.run(120_000);
+            assertEquals(Set.of("<<b>>"), Remains.in(s.world, s.site).keySet());
+            assertTrue(s.kept(stream).erasure().isSwept());
         });
     }
 

@@ -1,10 +1,13 @@
 package dev.tidemark.shard.storage;
 
+import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.archive.store.FolderSweep;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.erase.ErasureTargets;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.StreamStore;
@@ -16,10 +19,12 @@ import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShardErasureTargets implements ErasureTargets {
     private static final long POLL_MS = 500;
+    private static final int PAGE_BYTES = 1 << 20;
 
     /** Shortest time limit of a wait for a background rewrite. */
     private static final long WAIT_MS_MIN = 60_000;
@@ -156,6 +162,21 @@ final class ShardErasureTargets implements ErasureTargets {
                 dependencies.vertx().setTimer(POLL_MS, timer -> check(otherwise, holds, leftMs - POLL_MS, done));
             }
         });
+    }
+
+    @Override
+    public Future<List<Event>> newestInFolder(StreamId stream, Position from, Position last, int eventsMax) {
+        return !store.hasFolder(stream)
+                ? Future.succeededFuture(List.of())
+                : onWorker(() -> {
+                    ArchiveReader folder = store.folder(stream);
+                    folder.open();
+                    Chunk page = folder.readReverse(last.next(), from, eventsMax, PAGE_BYTES)
+                            .events();
+                    return IntStream.range(0, page.count())
+                            .mapToObj(page::event)
+                            .toList();
+                });
     }
 
     @Override
