@@ -15,15 +15,11 @@ import io.vertx.core.Promise;
  */
 final class LiveSweep implements TargetSweep.Steps {
     private static final int PAGE = 128;
-    private static final int WAITS_MAX = 10;
-    private static final long WAIT_MS = 500;
-
-    // The largest live log that is blanked. Redis copies all its entries in one step.
-    private static final int BLANKED_EVENTS_MAX = 10_000;
-    private static final long BLANKED_BYTES_MAX = 8 << 20;
+    /** The most events that Redis copies in one step. */
+    private static final int BLANKED_AT_ONCE = 10_000;
 
     private final ErasePorts ports;
-    /** The last blanking. One runs at a time, because each holds a whole live log in memory. Guarded by this. */
+    /** The last blanking. One runs at a time, because each doubles a live log in Redis. Guarded by this. */
     private Future<?> blanking = Future.succeededFuture();
 
     LiveSweep(ErasePorts ports) {
@@ -48,7 +44,7 @@ final class LiveSweep implements TargetSweep.Steps {
     }
 
     private synchronized Future<?> blank(StripeId stripe, Erasure erasure) {
-        blanking = blanking.transform(ended -> ports.liveLog().blank(stripe, erasure, BLANKED_EVENTS_MAX));
+        blanking = blanking.transform(ended -> ports.liveLog().blank(stripe, erasure, BLANKED_AT_ONCE));
         return blanking;
     }
 
@@ -58,8 +54,6 @@ final class LiveSweep implements TargetSweep.Steps {
         private final Erasure erasure;
         /** No erased event has a later entry. */
         private final long endMs;
-
-        private int waits;
 
         OfStripe(KeeperStream stream, int stripe, Erasure erasure) {
             this.stream = stream;
@@ -74,7 +68,9 @@ final class LiveSweep implements TargetSweep.Steps {
             // Under an acceptance window, also an earlier one, an entry may lie anywhere above its event's id.
             Promise<Position> found = Promise.promise();
             search(Position.ZERO, Position.ZERO, found);
+            // A killed process may have left a copy, with the payloads of events that were erased since.
             return found.future()
+                    .compose(entry -> ports.liveLog().dropBlanking(stripe).map(entry))
                     .compose(entry -> entry.equals(Position.ZERO) ? Future.succeededFuture() : trim(entry, entry));
         }
 
@@ -110,22 +106,8 @@ final class LiveSweep implements TargetSweep.Steps {
         private Future<?> trimFurther(Position entry, Position through) {
             return ports.liveLog()
                     .range(stripe, through, ports.reads().watermark(stream), PAGE)
-                    .compose(next -> (next.last().isAfter(through)
-                                    ? trim(entry, next.last())
-                                    : blankOrWait(entry, through))
+                    .compose(next -> (next.last().isAfter(through) ? trim(entry, next.last()) : blank(stripe, erasure))
                             .mapEmpty());
-        }
-
-        private Future<?> blankOrWait(Position entry, Position through) {
-            return ports.liveLog().state(stripe).compose(left -> {
-                if (left.length() <= BLANKED_EVENTS_MAX && left.bytes() <= BLANKED_BYTES_MAX) {
-                    return blank(stripe, erasure).mapEmpty();
-                }
-                return ++waits > WAITS_MAX
-                        ? Future.failedFuture("Redis keeps an erased event until a later one is archived")
-                        : ports.pause(WAIT_MS)
-                                .compose(passed -> trim(entry, through).mapEmpty());
-            });
         }
     }
 }

@@ -18,8 +18,13 @@ public interface LiveLogAdmin {
     Future<Void> delete(StreamId stream, int stripes);
 
     /**
-     * Replaces a stripe's erased events with blanks, atomically. Entry ids, counts and the key's position stay. Fails if the key has more entries than
-     * {@code entriesMax}, or consumer groups of other programs.
+     * Replaces a stripe's erased events with blanks, atomically. Entry ids, counts and the key's position stay. Fails if the key has consumer groups
+     * of other programs.
+     *
+     * @param pageEvents the most events that Redis copies in one step
      */
-    Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax);
+    Future<Void> blank(StripeId stripe, Erasure erasure, int pageEvents);
+
+    /** Removes the copy that an interrupted {@link #blank} has left. No error if there is none. */
+    Future<Void> dropBlanking(StripeId stripe);
 }

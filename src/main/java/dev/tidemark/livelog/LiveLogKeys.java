@@ -132,6 +132,11 @@ public record LiveLogKeys(String prefix) {
         return key(stripe, "quarantine");
     }
 
+    /** Key of the copy that replaces the live log when its erased events are blanked. */
+    public String blanked(StripeId stripe) {
+        return live(stripe) + ":blanked";
+    }
+
     /** Key of the copy that replaces the live log when its last id is lowered. */
     public String restored(StripeId stripe) {
         return key(stripe, "restored");

@@ -94,7 +94,12 @@ public final class ManagedLiveLog implements LiveLogReader, LiveLogTrimmer, Live
     }
 
     @Override
-    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
-        return isAdopted(stripe.stream()) ? Future.succeededFuture() : admin.blank(stripe, erasure, entriesMax);
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int pageEvents) {
+        return isAdopted(stripe.stream()) ? Future.succeededFuture() : admin.blank(stripe, erasure, pageEvents);
+    }
+
+    @Override
+    public Future<Void> dropBlanking(StripeId stripe) {
+        return isAdopted(stripe.stream()) ? Future.succeededFuture() : admin.dropBlanking(stripe);
     }
 }

@@ -287,21 +287,20 @@ class SweeperTest {
         assertEquals(new Position(World.START_MS, erasedAt).next(), stream("b").sweepsBelow());
     }
 
-    /** No fold trims these entries. Redis blanks at most 10,000 of them, and 8 MiB. */
+    /** No fold trims these entries. */
     @ParameterizedTest
-    @CsvSource({"10000, 1, true", "10001, 1, false", "7, 1048576, true", "9, 1048576, false"})
-    void anEntryAboveTheWatermarkIsBlankedOnlyInASmallLiveLog(int events, int bytesEach, boolean isBlanked) {
+    @CsvSource({"1, 1", "10001, 1", "9, 1048576"})
+    void anEntryAboveTheWatermarkIsBlankedInALiveLogOfAnySize(int events, int bytesEach) {
         fillLiveLog("b", 0, events, bytesEach);
         erase("b");
 
         pass(9_100);
 
-        assertEquals(isBlanked ? "" : "b", unswept());
-        assertEquals(isBlanked ? 1 : 11, Collections.frequency(steps, "trim b"));
-        assertEquals(
-                isBlanked,
+        assertEquals("", unswept());
+        assertEquals(1, Collections.frequency(steps, "trim b"));
+        assertTrue(
                 ReservedType.isErased(redis.events(stream("b").stripe(0)).get(0).type()));
-        assertEquals(!isBlanked, sweeper.warning().endsWith("until a later one is archived"));
+        assertEquals("", sweeper.warning());
     }
 
     @ParameterizedTest

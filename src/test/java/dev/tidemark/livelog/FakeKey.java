@@ -180,10 +180,7 @@ final class FakeKey {
         return count;
     }
 
-    void blank(StripeId stripe, Erasure erasure, int entriesMax) {
-        if (entries.size() > entriesMax) {
-            throw new LiveLogException(LiveLogException.Kind.REFUSED, "too many entries to be copied");
-        }
+    void blank(StripeId stripe, Erasure erasure) {
         entries.replaceAll((id, entry) -> entry.blanked(stripe, erasure));
         highestRemoved = Position.ZERO;
     }

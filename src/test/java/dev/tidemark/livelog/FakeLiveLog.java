@@ -481,14 +481,19 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     }
 
     @Override
-    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int pageEvents) {
         return once(Command.TRIM, "blank " + stripe, () -> {
             FakeKey key = keys.get(stripe);
             if (key != null) {
-                own(stripe, key).blank(stripe, erasure, entriesMax);
+                own(stripe, key).blank(stripe, erasure);
             }
             return null;
         });
+    }
+
+    @Override
+    public Future<Void> dropBlanking(StripeId stripe) {
+        return Future.succeededFuture();
     }
 
     @Override

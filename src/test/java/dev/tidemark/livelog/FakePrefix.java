@@ -432,8 +432,13 @@ public final class FakePrefix implements LiveLog {
     }
 
     @Override
-    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
-        return ifOurs(() -> redis.blank(stripe, erasure, entriesMax));
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int pageEvents) {
+        return ifOurs(() -> redis.blank(stripe, erasure, pageEvents));
+    }
+
+    @Override
+    public Future<Void> dropBlanking(StripeId stripe) {
+        return redis.dropBlanking(stripe);
     }
 
     @Override

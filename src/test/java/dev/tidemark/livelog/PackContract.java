@@ -13,6 +13,7 @@ import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.RequestIds;
 import dev.tidemark.event.RequestMark;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.Seeds;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
@@ -32,6 +33,8 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The part of the contract that is about packs. */
 public abstract class PackContract extends LiveLogContract {
@@ -346,8 +349,9 @@ public abstract class PackContract extends LiveLogContract {
         });
     }
 
-    @Test
-    void blanksTakeThePlacesOfErasedEventsAndAllElseStays() {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 5, 14, 100})
+    void blanksTakeThePlacesOfErasedEventsAndAllElseStays(int pageEvents) {
         plain(1, 3);
         packed(4, 9);
         plain(10, 11);
@@ -362,10 +366,7 @@ public abstract class PackContract extends LiveLogContract {
                 .with(at(10), 3)
                 .with(at(14), 4);
 
-        var unused = kindOf(admin().blank(stripe, erasure, 6));
-        assertEquals(described(events), described(all().events()));
-
-        await(admin().blank(stripe, erasure, 7));
+        await(admin().blank(stripe, erasure, pageEvents));
         assertEquals(described(events.stream().map(erasure::apply).toList()), described(all().events()));
         LiveLogState after = state();
         assertEquals(
@@ -374,6 +375,26 @@ public abstract class PackContract extends LiveLogContract {
         assertEquals(counted, census());
         packed(16, 18);
         assertEquals(14, await(trimmer().trim(stripe, at(16))));
+    }
+
+    @Test
+    void appendsAndTrimsDuringABlankingStay() {
+        plain(1, 300);
+        Future<Void> blanked = admin().blank(stripe, Erasure.NONE.with(at(200), 1), 2);
+        assertEquals(9, await(trimmer().trim(stripe, at(10))));
+        plain(301, 302);
+        await(blanked);
+
+        List<Event> events = all().events();
+        assertEquals(
+                List.of(293, at(10), at(302)),
+                List.of(events.size(), events.get(0).id(), events.get(292).id()));
+        assertEquals(
+                List.of(at(200)),
+                events.stream()
+                        .filter(event -> ReservedType.isErased(event.type()))
+                        .map(Event::id)
+                        .toList());
     }
 
     private static List<String> described(List<Event> events) {

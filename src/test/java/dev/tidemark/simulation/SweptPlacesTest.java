@@ -120,6 +120,34 @@ class SweptPlacesTest {
     }
 
     @Test
+    void aQuietStreamWithAWindowIsSweptFromALargeLiveLog() throws Exception {
+        play(SERVER, "erase_within=1m", s -> {
+            s.create("s", Map.of("acceptance_window", "10s"));
+            s.eventTimeMs = s.world.time.wallMs() - 1_000;
+            Position id = append(s, "a b").get(0);
+            s.flood("s", 10_001);
+            s.run(20_000);
+            erase(s, id);
+            s.run(60_000);
+            assertEquals(Set.of(), placesOf(s, "a"));
+            assertTrue(placesOf(s, "b").contains("Redis"));
+        });
+    }
+
+    @Test
+    void aYoungStreamLeavesTheDiskInTimeWhileTheTierIsUnreachable() throws Exception {
+        play(SERVER_WITH_TIER, YOUNG + " erase_within=90m", s -> {
+            Position id = append(s, "a b c").get(1);
+            s.stopAndStart();
+            erase(s, id);
+            s.world.failingRequestsPercent = 100;
+            s.run(90 * 60_000);
+            assertEquals(Set.of("tier"), placesOf(s, "b"));
+            assertTrue(seam(s).erased().isSweeping());
+        });
+    }
+
+    @Test
     void aSharedQueueThatWaitsForTheTierHoldsUpNoFolder() throws Exception {
         play(SERVER_WITH_TIER, YOUNG + " erase_within=8s", s -> {
             s.archive("young", "stays");

@@ -409,14 +409,20 @@ public final class RedisLiveLog implements LiveLog {
             requests.add(Request.cmd(Command.UNLINK)
                     .arg(keys.live(stripe))
                     .arg(keys.quarantine(stripe))
+                    .arg(keys.blanked(stripe))
                     .arg(keys.restored(stripe)));
         }
         return sendAll(requests);
     }
 
     @Override
-    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
-        return EntryBlanking.run(this, keys.live(stripe), stripe, erasure, entriesMax);
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int pageEvents) {
+        return EntryBlanking.run(this, keys, stripe, erasure, pageEvents);
+    }
+
+    @Override
+    public Future<Void> dropBlanking(StripeId stripe) {
+        return send(Request.cmd(Command.UNLINK).arg(keys.blanked(stripe))).mapEmpty();
     }
 
     private List<Request> unregister(StreamId stream) {

@@ -24,7 +24,12 @@ record RecordedDeletions(LiveLogAdmin redis, ShardIds ids) implements LiveLogAdm
     }
 
     @Override
-    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
-        return redis.blank(stripe, erasure, entriesMax);
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int pageEvents) {
+        return redis.blank(stripe, erasure, pageEvents);
+    }
+
+    @Override
+    public Future<Void> dropBlanking(StripeId stripe) {
+        return redis.dropBlanking(stripe);
     }
 }
