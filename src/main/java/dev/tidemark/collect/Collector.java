@@ -204,7 +204,7 @@ final class Collector {
             pages.close();
         } else {
             String pause = work();
-            isPaused = !pause.isEmpty();
+            isPaused = !pause.isEmpty() && state != State.APPENDING;
             trouble = !pause.isEmpty() ? pause : !failure.isEmpty() ? failure : pages.trouble();
             if (!pause.isEmpty() || (state != State.READY && state != State.APPENDING)) {
                 pages.drop();
@@ -236,6 +236,9 @@ final class Collector {
         String pause = shortage();
         if (!pause.isEmpty()
                 || (isLingering && barriers.isEmpty() && deletions.waiting().isEmpty())) {
+            if (state == State.READY && isLiveLogFit()) {
+                reportDeletions(known);
+            }
             return pause;
         }
         read(known);
@@ -279,6 +282,27 @@ final class Collector {
                     }));
         }
         return lost.isAfter(rescued);
+    }
+
+    /** True if Redis can take an event now, even if copies wait for the disk. */
+    private boolean isLiveLogFit() {
+        return !collection.isCutOff() && !collection.redisLacksThrough().isAfter(rescued);
+    }
+
+    /** Appends only the events for deletions. These can't wait like copies, because no later start finds their sources. */
+    private void reportDeletions(Copies known) {
+        List<KeeperStream> late = deletions.late();
+        List<KeeperStream> deleted = deletions.toReport(this::isCopied).stream()
+                .filter(source -> source.isDeleted() ? !late.contains(source) : isCopied(source))
+                .toList();
+        if (!deleted.isEmpty()) {
+            state = State.APPENDING;
+            known.append(deleted.stream()
+                            .map(source -> new CopyFormat(source.id()).deleted())
+                            .toList())
+                    .onSuccess(stored -> deleted.forEach(deletions::reported))
+                    .onComplete(this::ended);
+        }
     }
 
     private String shortage() {

@@ -160,6 +160,20 @@ class CollectionScriptsTest {
     }
 
     @Test
+    void theEventOfADeletionOnAFullDiskOutlastsAKill() throws Exception {
+        play(SERVER, YOUNG, s -> {
+            collect(s);
+            s.append("o/1", "a");
+            assertCopies(s, "a");
+            fillDisk(s, true);
+            s.delete("o/1");
+            s.killAndStart();
+            fillDisk(s, false);
+            assertCopies(s, "a [gone]");
+        });
+    }
+
+    @Test
     void aDeletionAwaitsTheAppendsUnderWay() throws Exception {
         play(SERVER, "", s -> {
             collect(s);
