@@ -2,6 +2,7 @@ package dev.tidemark.resp;
 
 import static dev.tidemark.resp.RespSocket.ids;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.EventId;
@@ -98,6 +99,22 @@ class RespErasedIT {
         for (String line : lines) {
             assertEquals(theirs.line(line), ours.line(line), line);
         }
+    }
+
+    @Test
+    void theLengthOfACollectionIsTheNumberOfItsEntries() throws IOException {
+        assertEquals(
+                201, SERVER.api().put("copies", "{\"collect\":\"copied/\"}").status());
+        List<String> originals = addToBoth("copied/1", 3, "secret");
+        assertEquals(3, SERVER.api().events(Api.stream("copies") + "/events").size());
+        List<String> copies = ids(ours.line("XRANGE copies - +"));
+
+        erase(SERVER.api(), "copied/1", originals.get(0));
+        erase(SERVER.api(), "copies", copies.get(1));
+
+        assertEquals(":2\r\n", ours.line("XLEN copies"));
+        assertEquals(List.of(copies.get(0), copies.get(2)), ids(ours.line("XRANGE copies - +")));
+        assertFalse(ours.line("XRANGE copies - + COUNT 1").contains("secret"));
     }
 
     @Test

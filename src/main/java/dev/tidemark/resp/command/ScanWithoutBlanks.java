@@ -1,6 +1,8 @@
 package dev.tidemark.resp.command;
 
+import dev.tidemark.event.CopyHead;
 import dev.tidemark.event.ReservedType;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
@@ -33,6 +35,16 @@ final class ScanWithoutBlanks implements Reads.Scan {
         return ReservedType.isErased(slice.chunk().type(index));
     }
 
+    /**
+     * A collection's copy of an erased event stays an entry, like a copy that is made after the erasure. It still names
+     * its source, and no record lists it, so {@code XLEN} counts it.
+     */
+    private static boolean isLeftOut(Slice slice, int index) {
+        Chunk chunk = slice.chunk();
+        return isBlank(slice, index)
+                && CopyHead.cursorOf(chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index)) == null;
+    }
+
     /** Reads the next page. The page size doubles within a run of blanks, so that a small COUNT doesn't need a read for each blank. */
     @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax) {
@@ -56,7 +68,7 @@ final class ScanWithoutBlanks implements Reads.Scan {
         for (Slice slice : events) {
             int from = slice.from();
             for (int i = from; i <= slice.to(); i++) {
-                if (i == slice.to() || isBlank(slice, i)) {
+                if (i == slice.to() || isLeftOut(slice, i)) {
                     if (i > from) {
                         runs.add(new Slice(slice.chunk(), from, i));
                     }
