@@ -43,6 +43,7 @@ public final class Catalog {
     private final AtomicInteger begun = new AtomicInteger(1);
 
     private volatile Room room = (record, ofNew) -> Future.succeededFuture();
+    private volatile Supplier<Future<Void>> mayCreate = Future::succeededFuture;
     private final SettingRules rules;
     private final List<StreamRule> byName;
     private final long lastLoss;
@@ -145,7 +146,15 @@ public final class Catalog {
     }
 
     public Future<Void> create(CatalogEntry draft) {
-        return admit(draft.record, draft.settings).compose(admitted -> store.create(draft));
+        return mayCreate
+                .get()
+                .compose(allowed -> admit(draft.record, draft.settings))
+                .compose(admitted -> store.create(draft));
+    }
+
+    /** Sets a check before each creation, whose failure is the refusal. */
+    public void checkCreationsWith(Supplier<Future<Void>> check) {
+        mayCreate = check;
     }
 
     /** Finds out if the disk would refuse a record. */

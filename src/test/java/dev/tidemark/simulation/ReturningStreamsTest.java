@@ -7,12 +7,18 @@ import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -74,6 +80,45 @@ class ReturningStreamsTest {
                 s.startFromTier();
                 assertFalse(s.has("s"));
             }
+        });
+    }
+
+    /** Nobody has deleted the older stream, and a writer may have given the newer one its lifetime. */
+    @Test
+    void anExpiryRemovesOnlyItsOwnStream() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.archive("other", "a");
+            useNameWhileItsFolderIsMissing(s, false);
+            s.start();
+            s.create("s", Map.of("expire_after", "2s"));
+            s.runUntil("the stream expires", () -> !s.has("s"));
+            s.stopAndStart();
+            assertEquals(List.of("older"), s.read("s").events());
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SERVER_WITH_TIER", "CLUSTER"})
+    void tooManyDeletionsThatTheTierLacksStopCreations(Plan.Kind kind) throws Exception {
+        play(kind, FOLDERS, s -> {
+            s.archive("s", "a");
+            s.world.failingRequestsPercent = 100;
+            assertThrows(Problem.class, () -> s.delete("s"));
+            s.create("fits", Map.of());
+            // The limit for a heap of 256 MiB.
+            for (int number = 1; number < 32_768; number++) {
+                StreamId gone = new StreamId(new StreamName("gone"), new Generation(number));
+                s.figures().tier().owesTombstone(gone, false);
+                s.figures().tier().purgeLater(gone, 1);
+            }
+
+            Problem refusal = assertThrows(Problem.class, () -> s.create("new", Map.of()));
+            assertEquals(Problem.Kind.UNAVAILABLE, refusal.kind());
+            s.append("fits", "b");
+
+            s.world.failingRequestsPercent = 0;
+            s.run(10_000);
+            s.create("new", Map.of());
         });
     }
 

@@ -62,6 +62,9 @@ public class TieredStorage extends DiskStorage {
     /** Longest wait of a start for its first listing of the tier. */
     public static final long FIRST_UPLOAD_WAIT_MS = 5_000;
 
+    /** A deletion that waits for the tier takes up to 512 bytes, and all of them a sixteenth of the heap. */
+    private static final int HEAP_BYTES_A_DELETION = 16 * 512;
+
     final TierSync tier;
     /** Uploads the remaining events at a stop, and writes the marker of a clean stop to the tier. */
     final TierStop stop;
@@ -166,6 +169,10 @@ public class TieredStorage extends DiskStorage {
     @Override
     public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
         super.attach(catalog, streams, retention);
+        long deletionsMax = dependencies.machine().heapBytes()
+                / HEAP_BYTES_A_DELETION
+                / dependencies.options().shards();
+        catalog.checkCreationsWith(() -> tier.mayCreate(deletionsMax));
         StreamVisits ofUploads =
                 new StreamVisits(streams.view(), dependencies.machine().visitsMax());
         visits = ofUploads;

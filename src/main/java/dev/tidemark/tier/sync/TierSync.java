@@ -637,6 +637,19 @@ public final class TierSync {
         return deleted.containsKey(stream);
     }
 
+    /**
+     * Refuses a new stream while the tier lacks too many deletions. That bounds their memory,
+     * and holds up no deletion.
+     */
+    public Future<Void> mayCreate(long deletionsMax) {
+        return unburied.size() < deletionsMax
+                ? Future.succeededFuture()
+                : Future.failedFuture(Problem.unavailable(
+                        Problem.Stored.NO,
+                        "no stream can be created until object storage responds, because " + unburied.size()
+                                + " deletions wait for it"));
+    }
+
     /** Queues a deleted stream, which one of the next rounds purges. */
     public void purgeLater(StreamId stream, int stripes) {
         deleted.put(stream, stripes);
