@@ -16,7 +16,7 @@ import io.vertx.core.Promise;
 final class LiveSweep implements TargetSweep.Steps {
     private static final int PAGE = 128;
     /** The most events that Redis copies in one step. */
-    private static final int BLANKED_AT_ONCE = 10_000;
+    private static final int BLANKED_AT_ONCE = 1_000;
 
     private final ErasePorts ports;
     /** The last blanking. One runs at a time, because each doubles a live log in Redis. Guarded by this. */

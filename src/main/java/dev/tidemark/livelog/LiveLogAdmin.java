@@ -21,7 +21,7 @@ public interface LiveLogAdmin {
      * Replaces a stripe's erased events with blanks, atomically. Entry ids, counts and the key's position stay. Fails if the key has consumer groups
      * of other programs.
      *
-     * @param pageEvents the most events that Redis copies in one step
+     * @param pageEvents the most events that Redis copies in one step; no more than a range may have
      */
     Future<Void> blank(StripeId stripe, Erasure erasure, int pageEvents);
 

@@ -485,6 +485,8 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         return once(Command.TRIM, "blank " + stripe, () -> {
             FakeKey key = keys.get(stripe);
             if (key != null) {
+                // Redis copies page by page, and so refuses the counts that a range refuses.
+                var unused = key.pageAfter(Position.ZERO, Position.MAX, pageEvents);
                 own(stripe, key).blank(stripe, erasure);
             }
             return null;
