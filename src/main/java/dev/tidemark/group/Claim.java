@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
  * A consumer's request to take over pending events, like Redis's {@code XCLAIM} and {@code XAUTOCLAIM}. Dead events
  * can't be claimed. In a group with {@code max_deliveries}, a claim that counts as a delivery follows the rules of a
  * take: it delivers a repeatedly failed event alone, and makes a dead letter of one that has used up its deliveries.
+ * Pending events that are erased are reported as gone, idle or not. They count as acknowledged, but stay pending with
+ * {@link Kind#OWN}.
  *
  * @param ids for {@link Kind#LISTED} and {@link Kind#FORCED}
  * @param from for the other kinds: the first id to check
@@ -18,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * @param deliveries a delivery count to set instead; null for none
  * @param givenMs the delivery time to record, Unix milliseconds; null or a future time stands for now
  * @param position raises the group's position to this; null for none
- * @param dropsBlanks true to report pending blanks as gone, idle or not. They count as acknowledged, but stay pending
- *     with {@link Kind#OWN}
  */
 public record Claim(
         Kind kind,
@@ -32,8 +32,7 @@ public record Claim(
         boolean counts,
         @Nullable Long deliveries,
         @Nullable Long givenMs,
-        @Nullable Position position,
-        boolean dropsBlanks) {
+        @Nullable Position position) {
 
     /** Selects the events that are claimed. */
     public enum Kind {

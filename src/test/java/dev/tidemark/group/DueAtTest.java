@@ -66,8 +66,7 @@ class DueAtTest extends OneGroup {
         assertEquals(1, settle(Verb.ACK, "x", 4));
         elapse(1_999);
         assertEquals("", take("x", 9));
-        Claim any =
-                new Claim(Claim.Kind.ANY, "c", List.of(), Position.ZERO, 9, 9_999, 0, true, null, null, null, false);
+        Claim any = new Claim(Claim.Kind.ANY, "c", List.of(), Position.ZERO, 9, 9_999, 0, true, null, null, null);
         assertEquals(List.of(), now(groups.claim(id, any)).events());
         elapse(2_001);
         assertEquals("3x1", take("x", 9));

@@ -15,8 +15,7 @@ class GroupRepeatsTest extends OneGroup {
 
     private List<Integer> claim(Claim.Kind kind, boolean counts, Long deliveries, int... ordinals) {
         List<Position> ids = IntStream.of(ordinals).mapToObj(world::position).toList();
-        Claim claim =
-                new Claim(kind, "a", ids, Position.ZERO, 10, Long.MAX_VALUE, 0, counts, deliveries, null, null, false);
+        Claim claim = new Claim(kind, "a", ids, Position.ZERO, 10, Long.MAX_VALUE, 0, counts, deliveries, null, null);
         return now(groups.claim(id, claim)).events().stream()
                 .map(slice -> (int) slice.chunk().ordinal(slice.from()))
                 .toList();

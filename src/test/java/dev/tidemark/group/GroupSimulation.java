@@ -462,7 +462,7 @@ final class GroupSimulation {
     }
 
     private static Claim claim(Claim.Kind kind, String consumer, int max, long bytesMax) {
-        return new Claim(kind, consumer, List.of(), Position.ZERO, max, bytesMax, 0, true, null, null, null, false);
+        return new Claim(kind, consumer, List.of(), Position.ZERO, max, bytesMax, 0, true, null, null, null);
     }
 
     private void claim(GroupHistory group) {

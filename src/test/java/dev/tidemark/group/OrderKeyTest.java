@@ -27,8 +27,7 @@ class OrderKeyTest extends OneGroup {
     }
 
     private List<Position> claim(Claim.Kind kind, int... ordinals) {
-        Claim claim = new Claim(
-                kind, "c", ids(ordinals), Position.ZERO, 10, Long.MAX_VALUE, 0, true, null, null, null, false);
+        Claim claim = new Claim(kind, "c", ids(ordinals), Position.ZERO, 10, Long.MAX_VALUE, 0, true, null, null, null);
         return now(groups.claim(id, claim)).events().stream().map(Slice::first).toList();
     }
 

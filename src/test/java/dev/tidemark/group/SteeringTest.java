@@ -19,8 +19,8 @@ class SteeringTest extends OneGroup {
     private static final long DAY_MS = 86_400_000;
 
     private int claim(Claim.Kind kind, String consumer, int... ordinals) {
-        Claim claim = new Claim(
-                kind, consumer, ids(ordinals), Position.ZERO, 9, Long.MAX_VALUE, 0, true, null, null, null, false);
+        Claim claim =
+                new Claim(kind, consumer, ids(ordinals), Position.ZERO, 9, Long.MAX_VALUE, 0, true, null, null, null);
         return now(groups.claim(id, claim)).events().size();
     }
 

@@ -211,8 +211,7 @@ class GroupScriptsTest {
             assertEquals(ids.subList(1, 2), take(s, 9));
             settle(s, Settle.Verb.RETRY, first);
             assertEquals(List.of(), take(s, 9), "after a retry");
-            Claim any = new Claim(
-                    Claim.Kind.ANY, "w", List.of(), Position.ZERO, 5, 1 << 16, 0, true, null, null, null, false);
+            Claim any = new Claim(Claim.Kind.ANY, "w", List.of(), Position.ZERO, 5, 1 << 16, 0, true, null, null, null);
             assertEquals(
                     ids.subList(1, 2),
                     ids(s.call(backend -> backend.groups().claim(GROUP, any)).events()));

@@ -99,8 +99,7 @@ final class KeyedWork {
     }
 
     private boolean claim(PendingPage before) {
-        Claim claim =
-                new Claim(Claim.Kind.ANY, "w", List.of(), Position.ZERO, 5, 1 << 16, 0, true, null, null, null, false);
+        Claim claim = new Claim(Claim.Kind.ANY, "w", List.of(), Position.ZERO, 5, 1 << 16, 0, true, null, null, null);
         group.unseenTakes++;
         Claimed claimed = call("claim", groups -> groups.claim(group.id, claim));
         PendingPage after = claimed == null ? null : pending();

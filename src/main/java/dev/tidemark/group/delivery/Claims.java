@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * <p>A claim has three steps: choose the candidates, read their payloads, and assign them. Other calls may run during
  * the read, so the last step checks each candidate again, against the state of that moment.
  *
- * <p>A <i>blank</i> is an erased event. With {@link Claim#dropsBlanks}, a claim reports blanks as gone, even those that
- * were delivered too recently to be claimed. Such recently delivered events are called <i>fresh</i> here. Only a read
+ * <p>A <i>blank</i> is an erased event. A claim reports blanks as gone, even those that were
+ * delivered too recently to be claimed. Such recently delivered events are called <i>fresh</i> here. Only a read
  * shows that an event is a blank, so the fresh events are read in an extra step before the others.
  *
  * <p>The kinds of claim follow Redis commands. {@code LISTED} and {@code FORCED} name their ids, as {@code XCLAIM}
@@ -96,7 +96,7 @@ final class Claims {
      * dropped anyway.
      */
     private List<Position> skippedAsNotIdle() {
-        if (!claim.dropsBlanks() || claim.kind() == Claim.Kind.OWN || journaled.source.erasures() == 0) {
+        if (claim.kind() == Claim.Kind.OWN || journaled.source.erasures() == 0) {
             return List.of();
         }
         Stream<Position> ids = isListed()
@@ -208,7 +208,7 @@ final class Claims {
         Set<Position> blanks = new TreeSet<>();
         for (Position id : ids) {
             Slice event = found.events.get(id);
-            if (event != null && claim.dropsBlanks() && ReadAhead.isBlank(event, 0)) {
+            if (event != null && ReadAhead.isBlank(event, 0)) {
                 blanks.add(id);
             } else if (event != null && qualifies(id)) {
                 assign(id, givenMs);

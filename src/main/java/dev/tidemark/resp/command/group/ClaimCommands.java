@@ -97,8 +97,7 @@ public final class ClaimCommands {
                     !justIds,
                     deliveries,
                     givenMs,
-                    position,
-                    /* dropsBlanks= */ true);
+                    position);
         }
 
         /** Parses an option, and returns the number of its words. */
@@ -170,8 +169,7 @@ public final class ClaimCommands {
                                     !justIds,
                                     /* deliveries= */ null,
                                     /* givenMs= */ null,
-                                    /* position= */ null,
-                                    /* dropsBlanks= */ true))
+                                    /* position= */ null))
                     .map(entries::shown);
         });
         return answer.then(group.orNoGroup(claim), claimed -> {

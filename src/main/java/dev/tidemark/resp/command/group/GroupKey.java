@@ -180,8 +180,7 @@ final class GroupKey {
                 /* counts= */ true,
                 /* deliveries= */ null,
                 /* givenMs= */ null,
-                /* position= */ null,
-                /* dropsBlanks= */ true);
+                /* position= */ null);
         return group.call(named -> groups.claim(named, own))
                 .map(reader.entries::shown)
                 .map(claimed -> {

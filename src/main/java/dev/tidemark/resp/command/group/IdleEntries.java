@@ -74,8 +74,7 @@ final class IdleEntries {
                     /* counts= */ true,
                     /* deliveries= */ null,
                     /* givenMs= */ null,
-                    /* position= */ null,
-                    /* dropsBlanks= */ true);
+                    /* position= */ null);
             return ids.isEmpty()
                     ? Future.succeededFuture(List.of())
                     : groups.claim(group, claim).map(reader.entries()::shown).map(Claimed::events);
