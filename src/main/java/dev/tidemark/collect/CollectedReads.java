@@ -1,6 +1,7 @@
 package dev.tidemark.collect;
 
 import dev.tidemark.event.Event;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
@@ -56,12 +57,18 @@ public record CollectedReads(Reads reads, EventLoop.Current loops) implements Re
 
     @Override
     public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
-        return afterCopies(name, () -> reads.tail(name, n, view, bytesMax), tail -> tail.incomplete(0));
+        return tail(name, () -> reads.tail(name, n, view, bytesMax));
     }
 
     @Override
     public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
-        return afterCopies(name, () -> reads.peek(name, n, view, bytesMax), tail -> tail.incomplete(0));
+        return tail(name, () -> reads.peek(name, n, view, bytesMax));
+    }
+
+    /** A notice makes a tail incomplete, as any gap does. */
+    private Future<TailAnswer> tail(StreamName name, Supplier<Future<TailAnswer>> read) {
+        return afterCopies(name, read, tail -> tail.incomplete(0))
+                .map(tail -> Slice.hasNotice(tail.events()) ? tail.incomplete(tail.behind()) : tail);
     }
 
     @Override

@@ -84,7 +84,7 @@ final class CollectedSubscription extends SubscriptionWrapper {
 
     @Override
     public void events(List<Slice> events) {
-        if (!hasNotice(events)) {
+        if (!Slice.hasNotice(events)) {
             // The same list, whose encoding followers share.
             super.events(events);
             return;
@@ -104,17 +104,6 @@ final class CollectedSubscription extends SubscriptionWrapper {
             }
             deliver(chunk, from, slice.to());
         }
-    }
-
-    private static boolean hasNotice(List<Slice> events) {
-        for (Slice slice : events) {
-            for (int i = slice.from(); i < slice.to(); i++) {
-                if (ReservedType.isNotice(slice.chunk().type(i))) {
-                    return true;
-                }
-            }
-        }
-        return false;
     }
 
     private void deliver(Chunk chunk, int from, int to) {

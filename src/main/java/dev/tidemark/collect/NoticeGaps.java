@@ -38,6 +38,9 @@ record NoticeGaps(Reads.Scan scan, boolean descending) implements Reads.Scan {
     }
 
     private ReadPage withGaps(ReadPage page) {
+        if (!Slice.hasNotice(page.events())) {
+            return page;
+        }
         List<Gap> gaps = new ArrayList<>(page.gaps());
         for (Slice slice : page.events()) {
             for (int i = slice.from(); i < slice.to(); i++) {
@@ -45,9 +48,6 @@ record NoticeGaps(Reads.Scan scan, boolean descending) implements Reads.Scan {
                     gaps.add(of(slice.chunk(), i));
                 }
             }
-        }
-        if (gaps.size() == page.gaps().size()) {
-            return page;
         }
         Comparator<Gap> rising = Comparator.comparing(Gap::from);
         gaps.sort(descending ? rising.reversed() : rising);

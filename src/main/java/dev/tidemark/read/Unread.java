@@ -1,6 +1,5 @@
 package dev.tidemark.read;
 
-import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -35,11 +34,10 @@ public record Unread(int count, boolean complete) {
     Future<Unread> plusScan(Reads.Scan scan, Position through, boolean fromEarliest) {
         return scan.next(MAX - count, PAGE_BYTES).compose(page -> {
             int sum = count;
-            boolean hasNotice = false;
+            boolean hasNotice = Slice.hasNotice(page.events());
             for (Slice slice : page.events()) {
                 for (int i = slice.from(); i < slice.to(); i++) {
                     sum += slice.chunk().position(i).isAfter(through) ? 0 : 1;
-                    hasNotice |= ReservedType.isNotice(slice.chunk().type(i));
                 }
             }
             // Any gap makes the count incomplete. The exception is expired events, if the reader named no cursor. A

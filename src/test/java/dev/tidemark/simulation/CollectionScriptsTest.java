@@ -23,6 +23,7 @@ import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
@@ -507,6 +508,17 @@ class CollectionScriptsTest {
             ScriptedClient.Read read = s.read("all", descending);
             Position notice = List.copyOf(read.byId().keySet()).get(1);
             assertEquals(List.of(new Gap(EventId.lastBelow(notice), notice, Gap.Reason.LOST)), read.gaps());
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,true", "2,false", "9,false"})
+    void aTailWithANoticeIsIncomplete(int n, boolean complete) throws Exception {
+        play(SERVER, "", s -> {
+            collectALoss(s);
+            TailAnswer tail = s.call(backend -> backend.reads().tail(ALL, n, View.LIVE, 1 << 16));
+            TailAnswer peeked = s.call(backend -> backend.reads().peek(ALL, n, View.LIVE, 1 << 16));
+            assertEquals(List.of(complete, complete), List.of(tail.complete(), peeked.complete()));
         });
     }
 

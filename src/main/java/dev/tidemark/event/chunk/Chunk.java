@@ -159,6 +159,11 @@ public final class Chunk {
         return type == null ? ContentType.JSON : type;
     }
 
+    /** False if no event is a collection's notice. */
+    boolean mayHaveNotice() {
+        return (columns.optional & Columns.NOTICES) != 0;
+    }
+
     public @Nullable EventExtras extras(int i) {
         return columns.extras == null ? null : columns.extras[i];
     }

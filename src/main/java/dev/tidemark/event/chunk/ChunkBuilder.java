@@ -5,6 +5,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.EventJson;
 import dev.tidemark.event.Headers;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -248,6 +249,7 @@ public final class ChunkBuilder {
                         | (entry.equals(id) ? 0 : Columns.ENTRY)
                         | (time == Event.NO_TIME ? 0 : Columns.TIME)
                         | (type.equals(ContentType.JSON) ? 0 : Columns.TYPE)
+                        | (ReservedType.isNotice(type) ? Columns.NOTICES : 0)
                         | (headerBytes == 0 ? 0 : Columns.HEADERS)
                         | (extras == null ? 0 : Columns.EXTRAS),
                 slabBytes);

@@ -31,6 +31,8 @@ final class Columns {
     static final int TYPE = 8;
     static final int EXTRAS = 16;
     static final int HEADERS = 32;
+    /** No column, but a mark: a row may be a collection's notice. */
+    static final int NOTICES = 64;
 
     private static final @Nullable String[] NO_TYPES = {};
     private static final @Nullable EventExtras[] NO_EXTRAS = {};

@@ -1,5 +1,6 @@
 package dev.tidemark.event.chunk;
 
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,5 +125,17 @@ public record Slice(Chunk chunk, int from, int to) {
             bytes += slices.get(i).jsonBytes();
         }
         return bytes;
+    }
+
+    /** True if an event is a collection's notice. Looks only at the events of chunks that have one. */
+    public static boolean hasNotice(List<Slice> slices) {
+        for (Slice slice : slices) {
+            for (int i = slice.from; i < slice.to && slice.chunk.mayHaveNotice(); i++) {
+                if (ReservedType.isNotice(slice.chunk.type(i))) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 }

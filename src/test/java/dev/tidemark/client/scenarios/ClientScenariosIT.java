@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Waiting;
@@ -217,6 +218,32 @@ class ClientScenariosIT {
             assertEquals(expected, payloads(client.run("read", stream, "after", cursor)));
             assertEquals(expected, payloads(client.run("follow", stream, "after", cursor)));
             assertEquals(expected, payloads(client.run("consume", stream, "group", "g", "max", 10)));
+        });
+    }
+
+    @Test
+    void aCollectionsNoticeIsReportedAsAGapAndThenDelivered() {
+        JsonObject notice =
+                JsonObject.of("stream", "o/1", "gap", JsonObject.of("from", null, "to", null, "reason", "lost"));
+        long oldMs = System.currentTimeMillis() - Duration.ofDays(3).toMillis();
+        each("notice", (client, stream) -> {
+            // An import stores a notice as a collection has it.
+            append(
+                    stream,
+                    List.of(JsonObject.of(
+                            "id",
+                            EventId.of(new Position(oldMs, 0)).toString(),
+                            "content_type",
+                            ReservedType.shown(ReservedType.NOTICE),
+                            "data",
+                            notice)));
+            append(stream, numbers(1, 2));
+            finish(stream);
+
+            List<JsonObject> expected = List.of(GAP, JsonObject.of("data", notice), JsonObject.of("data", 1));
+            assertEquals(expected, payloads(client.run("read", stream)));
+            assertEquals(expected, payloads(client.run("follow", stream, "after", "earliest")));
+            assertEquals(false, server.get(stream, "/tail").getBoolean("complete"));
         });
     }
 

@@ -385,7 +385,7 @@ public final class JavaDriver {
         if (command.getBoolean("bytes", false)) {
             line.put("bytes", Base64.getEncoder().encodeToString(event.payload()));
         } else if (!command.getBoolean("brief", false)) {
-            boolean isJson = event.contentType().equals("application/json");
+            boolean isJson = event.contentType().matches("application/(.*\\+)?json");
             line.put("cursor", event.cursor())
                     .put(
                             isJson ? "data" : "base64",
