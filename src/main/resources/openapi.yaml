@@ -2581,7 +2581,7 @@ components:
               events: {$ref: '#/components/schemas/Count'}
               exact: {type: boolean, description: 'The bucket is complete, and each of its events was counted.'}
               complete:
-                description: False if the server has met a gap there, or couldn't read a part. Events that retention has removed are no gap.
+                description: False if events are known to be missing there, or a part couldn't be read. Events that retention has removed are no gap.
                 type: boolean
 
     Audit:

@@ -31,8 +31,8 @@ public record LossIndex(
     public static final int PAGE_EVENTS = 5_000;
     public static final int PAGE_BYTES = 2 << 20;
 
-    /** A range that fits into one page, and the lowest start of the gaps recorded in it. */
-    public record Page(Position after, Position through, Position lowest) {}
+    /** A range that fits into one page, and the lowest start and the highest end of the gaps recorded in it. */
+    public record Page(Position after, Position through, Position lowest, Position highest) {}
 
     /**
      * Returns an index that begins at or below a position. That is {@code known} if it does, and otherwise a new, empty
@@ -63,7 +63,7 @@ public record LossIndex(
         page.gaps().stream()
                 .filter(gap -> gap.reason() == Gap.Reason.LOST)
                 .reduce(Gap::and)
-                .ifPresent(lost -> all.add(new Page(through, Position.max(last, lost.to()), lost.from())));
+                .ifPresent(lost -> all.add(new Page(through, Position.max(last, lost.to()), lost.from(), lost.to())));
         Position reached =
                 page.more() && page.events().count() > 0 ? beforeNextLoss(archive, page.events(), end) : last;
         if (later == null || reached.isBefore(end)) {

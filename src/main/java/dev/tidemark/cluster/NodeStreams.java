@@ -4,6 +4,7 @@ import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -206,6 +207,11 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     @Override
     public Future<Scan> scan(StreamName name, PositionRange range) {
         return anywhere.scan(name, range);
+    }
+
+    @Override
+    public Future<List<Gap>> losses(StreamName name, Position after, Position through) {
+        return anywhere.losses(name, after, through);
     }
 
     @Override

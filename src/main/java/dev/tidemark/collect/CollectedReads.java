@@ -3,6 +3,7 @@ package dev.tidemark.collect;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
@@ -23,6 +24,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -149,6 +151,11 @@ public record CollectedReads(Reads reads, EventLoop.Current loops) implements Re
     @Override
     public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
         return reads.collected(name, waitMs);
+    }
+
+    @Override
+    public Future<List<Gap>> losses(StreamName name, Position after, Position through) {
+        return reads.losses(name, after, through);
     }
 
     @Override

@@ -2,10 +2,12 @@ package dev.tidemark.read;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,6 +109,12 @@ public interface Reads {
     default Reads asStored() {
         return this;
     }
+
+    /**
+     * Lists the known losses between two positions, without reading the events there. Losses that lie close together
+     * may come as one gap. Damage inside a file isn't listed, because only a read of that part finds it.
+     */
+    Future<List<Gap>> losses(StreamName name, Position after, Position through);
 
     /** Counts the stream's final events. Fails if the live log is unreachable. */
     Future<Long> length(StreamName name);

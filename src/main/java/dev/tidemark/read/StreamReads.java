@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -284,6 +285,15 @@ public final class StreamReads implements Reads, Audits.Port {
                     RangeRead.ofArchive(source, after),
                     stream.settings().arrivesInOrder() ? source.archive().lastOrdinal(0) : -1));
         });
+    }
+
+    @Override
+    public Future<List<Gap>> losses(StreamName name, Position after, Position through) {
+        return useAndRead(
+                name,
+                source -> source.open()
+                        .compose(opened -> source.loadArchive())
+                        .compose(loaded -> OverhangingLosses.allBetween(source, after, through)));
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -281,6 +282,11 @@ public final class LocalReads implements ShardReads {
     @Override
     public Future<Event> event(StreamName name, String id) {
         return whole(name, () -> reads.event(name, id));
+    }
+
+    @Override
+    public Future<List<Gap>> losses(StreamName name, Position after, Position through) {
+        return whole(name, () -> reads.losses(name, after, through));
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.tidemark.remote;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -21,6 +22,7 @@ import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +61,11 @@ public final class RemoteReads implements Reads {
     public Future<Scan> scan(StreamName name, PositionRange range) {
         ReadRequest whole = ReadRequest.oldest(0, View.SEALED);
         return of(name).extent(name, whole).map(extent -> RemoteScan.of(of(name), extent, range));
+    }
+
+    @Override
+    public Future<List<Gap>> losses(StreamName name, Position after, Position through) {
+        return of(name).losses(name, after, through);
     }
 
     @Override

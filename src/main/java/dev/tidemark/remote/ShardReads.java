@@ -93,6 +93,9 @@ public interface ShardReads {
     /** See {@link dev.tidemark.read.Reads#event}. */
     Future<Event> event(StreamName name, String id);
 
+    /** See {@link dev.tidemark.read.Reads#losses}. */
+    Future<List<Gap>> losses(StreamName name, Position after, Position through);
+
     /** See {@link dev.tidemark.read.Reads#length}. */
     Future<Long> length(StreamName name);
 

@@ -1,5 +1,6 @@
 package dev.tidemark.search;
 
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Events after the newest final one are read one by one, because provisional events come in no order of time.
  *   <li>Each bucket is read from both ends, with a <em>probe</em> of limited size. The count is exact if the probes meet.
  *   <li>A few more probes halve the parts that are left, to meet the stripes that the ends didn't show.
- *   <li>{@link UnreadParts} estimates the rest.
+ *   <li>{@link UnreadParts} estimates the rest, and the stream's list of losses shows where that isn't complete.
  * </ol>
  */
 public final class TimeCount {
@@ -135,10 +136,27 @@ public final class TimeCount {
                     return countAfter(end, newest.events.isEmpty()).compose(v -> walk(start, end));
                 })
                 .compose(v -> halve(HALVINGS))
+                .compose(v -> checkUnreadParts())
                 .map(v -> {
                     unread.estimate(buckets);
                     return buckets;
                 });
+    }
+
+    /** The probes meet only the losses that they pass, so this asks for the others. */
+    private Future<Void> checkUnreadParts() {
+        UnreadParts.Part span = unread.span();
+        if (span == null) {
+            return Future.succeededFuture();
+        }
+        // Without the list, any unread part may lack events.
+        return reads.losses(name, span.after(), span.through())
+                .otherwise(List.of(new Gap(span.after(), span.through(), Gap.Reason.LOST)))
+                .map(losses -> {
+                    losses.forEach(loss -> unread.markIncomplete(buckets, loss.from(), loss.to()));
+                    return losses;
+                })
+                .mapEmpty();
     }
 
     /** @param isStart true if {@code after} is the start of the range, and no event */
@@ -214,6 +232,10 @@ public final class TimeCount {
         for (Slice slice : reading.events) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 buckets.count(slice.chunk().ms(i));
+                if (ReservedType.isNotice(slice.chunk().type(i))) {
+                    Position notice = slice.chunk().position(i);
+                    buckets.markIncomplete(notice.previous(), notice);
+                }
             }
         }
         reading.events.clear();

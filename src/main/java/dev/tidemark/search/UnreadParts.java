@@ -92,6 +92,21 @@ final class UnreadParts {
                 : chunk.seq(i) >>> EventId.SEQUENCE_BITS;
     }
 
+    /** The range from the first part to the last; null if all events were read. */
+    @Nullable
+    Part span() {
+        return parts.isEmpty()
+                ? null
+                : new Part(parts.firstKey(), parts.lastEntry().getValue().through());
+    }
+
+    /** Marks the buckets as incomplete whose unread parts meet a range in which events may be missing. */
+    void markIncomplete(Buckets buckets, Position after, Position through) {
+        parts.values().stream()
+                .filter(part -> after.isBefore(part.through()) && through.isAfter(part.after()))
+                .forEach(part -> buckets.markIncomplete(part.after(), part.through()));
+    }
+
     void estimate(Buckets buckets) {
         parts.values().forEach(part -> buckets.estimate(part.through().ms(), 0));
         for (NavigableMap<Position, Sample> run : runs.values()) {

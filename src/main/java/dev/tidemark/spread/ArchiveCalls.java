@@ -1,11 +1,13 @@
 package dev.tidemark.spread;
 
 import dev.tidemark.event.ArchiveSize;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.Verification;
 import dev.tidemark.stream.ArchiveCut;
 import io.vertx.core.Future;
+import java.util.List;
 
 /**
  * The calls to a shard for the archives of its members of spread streams. They fail with "not found" if the shard has
@@ -23,6 +25,9 @@ public interface ArchiveCalls {
 
     /** The number of a member's final events above the position at which its stream begins. */
     Future<Long> lengthAbove(StreamId stream, Position begin);
+
+    /** A member's part of {@link dev.tidemark.read.Reads#losses}. */
+    Future<List<Gap>> losses(StreamId stream, Position after, Position through);
 
     /**
      * Runs a step of a member's check. Fails with a conflict if the check has begun on another node, or was unused for

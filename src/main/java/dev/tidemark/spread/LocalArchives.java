@@ -1,5 +1,6 @@
 package dev.tidemark.spread;
 
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -10,6 +11,7 @@ import dev.tidemark.read.Verification;
 import dev.tidemark.stream.ArchiveCut;
 import io.vertx.core.Future;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -72,6 +74,11 @@ public final class LocalArchives implements ArchiveCalls {
             Objects.requireNonNull(member.memberProgress).pruneTo(cut);
             return Future.succeededFuture();
         });
+    }
+
+    @Override
+    public Future<List<Gap>> losses(StreamId id, Position after, Position through) {
+        return of(id, member -> reads.losses(id.name(), after, through));
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -27,6 +28,8 @@ import dev.tidemark.spread.merge.SpreadRange;
 import dev.tidemark.spread.merge.SpreadTail;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The reads and folds of all streams of a cluster. Merges the members of spread streams, and passes other streams on. Any event loop. */
@@ -95,6 +98,18 @@ public final class SpreadReads implements Reads, FoldRequests {
                                 range.through(),
                                 range.after().equals(Position.ZERO),
                                 false)));
+    }
+
+    @Override
+    public Future<List<Gap>> losses(StreamName name, Position after, Position through) {
+        return map.either(
+                name,
+                () -> whole.losses(name, after, through),
+                stream -> stream.fromEach(ArchiveCalls.class, (calls, id) -> calls.losses(id, after, through))
+                        .map(members -> IntStream.range(0, members.size())
+                                .boxed()
+                                .flatMap(member -> members.get(member).stream().map(loss -> loss.of(member)))
+                                .toList()));
     }
 
     @Override

@@ -95,6 +95,11 @@ final class FakeReads implements Reads {
     }
 
     @Override
+    public Future<List<Gap>> losses(StreamName name, Position after, Position through) {
+        return answer(List::of);
+    }
+
+    @Override
     public Future<Long> length(StreamName name) {
         return answer(() -> (long) existing(name).count());
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
@@ -44,6 +45,7 @@ class TimeCountTest implements Search.Client {
     private Position awayAfter = Position.MAX;
     private boolean there = true;
     private boolean fromEarliest;
+    private boolean knowsLosses = true;
     private int eventsRead;
 
     @Override
@@ -70,9 +72,6 @@ class TimeCountTest implements Search.Client {
     private Reads.Scan scan(Position after, Position through, boolean descending) {
         boolean whole = !through.isAfter(awayAfter);
         Slice[] left = {stream.view().slice().after(after).through(Position.min(through, awayAfter))};
-        List<Gap> met = gaps.stream()
-                .flatMap(gap -> gap.within(after, through).stream())
-                .toList();
         return (eventsMax, bytesMax) -> {
             Slice all = left[0];
             int n = Math.min(Math.min(eventsMax, 300), all.count());
@@ -82,6 +81,10 @@ class TimeCountTest implements Search.Client {
             left[0] = descending ? low : high;
             eventsRead += n;
             boolean end = left[0].isEmpty();
+            Position from = descending && !end ? high.first() : after;
+            Position to = descending || end ? through : low.last();
+            List<Gap> met =
+                    gaps.stream().flatMap(gap -> gap.within(from, to).stream()).toList();
             List<Slice> page = n == 0 ? List.of() : List.of(descending ? high : low);
             return Future.succeededFuture(
                     new ReadPage(page, met, new Cursor(generation, after), end, end && whole, whole || !end));
@@ -112,6 +115,9 @@ class TimeCountTest implements Search.Client {
                     List.of(),
                     null,
                     null));
+        }
+        if (arguments[1] instanceof Position) {
+            return knowsLosses ? Future.succeededFuture(gaps) : Future.failedFuture("a member is unreachable");
         }
         if (arguments[1] instanceof PositionRange range) {
             return Future.succeededFuture(
@@ -224,6 +230,28 @@ class TimeCountTest implements Search.Client {
         assertEquals("0 3 3? 3 3 3", shown(60, 6));
         awayAfter = new Position(START + 47, 0);
         assertEquals("0 3 3? 3 3? 0?", shown(60, 6));
+    }
+
+    @Test
+    void aLossAmongUnreadEventsMakesItsBucketIncomplete() {
+        for (int ms = 0; ms < 3; ms++) {
+            append(ms, 0, 4_000);
+        }
+        append(3, 0, 1);
+        assertEquals("4000~ 4000~ 4000~ 1", shown(4, 4));
+        gaps.add(new Gap(new Position(START + 1, 2_000), new Position(START + 1, 2_001), Gap.Reason.LOST));
+        assertEquals("4000~ 4000? 4000~ 1", shown(4, 4));
+        knowsLosses = false;
+        assertEquals("4000? 4000? 4000? 1", shown(4, 4));
+    }
+
+    @Test
+    void aCollectionsNoticeMakesItsBucketIncomplete() {
+        append(0, 0, 3);
+        Position id = new Position(START + 1, 0);
+        stream.add(new Event(id, id, ++ordinals[0], Event.NO_TIME, false, ReservedType.NOTICE, null, new byte[] {'1'}));
+        append(2, 0, 3);
+        assertEquals("3 1? 3", shown(3, 3));
     }
 
     @Test

@@ -11,13 +11,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.tier.ContentList;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +63,25 @@ class LossScriptsTest {
             s.world.redis.removeByOthers(s.kept("s").stripe(0), lost);
             s.killAndStart();
             s.assertLacks("s", lost, "one");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SERVER, true", "SERVER, false", "CLUSTER, false"})
+    void aLossIsListedForCountsBeforeAndAfterItIsArchived(Plan.Kind kind, boolean isYoung) throws Exception {
+        play(kind, isYoung ? YOUNG : FOLDERS, s -> {
+            s.archive("s", "one");
+            Position lost = s.append("s", "lost");
+            s.loseRedisWithTheOwner();
+            Position next = s.append("s", "two");
+            for (int round = 0; round < 3; round++) {
+                StreamName name = new StreamName("s");
+                List<Gap> all = s.call(backend -> backend.reads().losses(name, Position.ZERO, Position.MAX));
+                assertTrue(History.liesIn(all, lost), all::toString);
+                assertEquals(List.of(), s.call(backend -> backend.reads().losses(name, next, Position.MAX)));
+                s.archive("s", "later");
+                s.stopAndStart();
+            }
         });
     }
 

@@ -57,6 +57,22 @@ class SpreadFaultsTest {
     }
 
     @Test
+    void theLossesOfAllMembersAreListedForCounts() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            scene.site().killAll();
+            scene.shards().emptyRedis();
+            scene.site().start();
+            scene.site().run(20_000);
+            scene.appendToEach(stream, 1);
+            List<Gap> listed =
+                    scene.shards().call(backend -> backend.reads().losses(SPREAD.stream, Position.ZERO, Position.MAX));
+            assertEquals(3, listed.size(), listed::toString);
+            assertEquals(scene.shards().gaps(stream.kind), GapEnds.ranges(listed));
+        });
+    }
+
+    @Test
     void eventsSortInTheOrderOfTheirAppendsAfterAKill() throws Exception {
         NodeScene.play(scene -> {
             History stream = scene.create(SPREAD);

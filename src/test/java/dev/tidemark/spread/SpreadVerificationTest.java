@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Finding;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -51,6 +52,11 @@ class SpreadVerificationTest {
 
         @Override
         public Future<Void> prune(StreamId stream, ArchiveCut cut) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Future<List<Gap>> losses(StreamId stream, Position after, Position through) {
             throw new UnsupportedOperationException();
         }
 

@@ -91,6 +91,24 @@ public final class OverhangingLosses implements PagedRead {
         return lostAny ? new OverhangingLosses(source, read, through, descending) : read;
     }
 
+    /** Implements {@link dev.tidemark.read.Reads#losses}, from the same snapshot and index. */
+    public static Future<List<Gap>> allBetween(StreamSource source, Position after, Position through) {
+        StreamSnapshot memory = source.snapshot();
+        Position start = Position.max(after, source.removedThrough());
+        Future<List<LossIndex.Page>> pages = source.archive().count().lost() > 0
+                ? index(source, memory, start).map(LossIndex::pages)
+                : Future.succeededFuture(List.of());
+        return pages.map(recorded -> Stream.of(
+                        source.removed(after, through).stream().filter(gap -> gap.reason() != Gap.Reason.EXPIRED),
+                        source.gaps(start, through).stream(),
+                        memory.losses().all().stream().filter(Loss::isUnread).map(Loss::gap),
+                        recorded.stream().map(page -> new Gap(page.lowest(), page.highest(), Gap.Reason.LOST)))
+                .flatMap(gaps -> gaps)
+                .filter(gap -> !gap.to().isBefore(after) && gap.from().isBefore(through))
+                .distinct()
+                .toList());
+    }
+
     @Override
     public Future<MergePage> next(int eventsMax, long bytesMax) {
         if (isReported) {
@@ -129,8 +147,9 @@ public final class OverhangingLosses implements PagedRead {
                 && through.isBefore(source.watermark())
                 && !through.isBefore(source.removedThrough())
                 && source.archive().count().lost() > 0;
-        Future<List<Gap>> archived =
-                needsArchive ? index(memory).compose(this::gapsAbove) : Future.succeededFuture(List.of());
+        Future<List<Gap>> archived = needsArchive
+                ? index(source, memory, through).compose(this::gapsAbove)
+                : Future.succeededFuture(List.of());
         // source.gaps() with an empty range adds no loss of its own. It only removes from the archive's gaps those that
         // the stream's list has too.
         return archived.map(ahead -> Stream.concat(inMemory.stream(), source.gaps(through, through, ahead).stream())
@@ -142,9 +161,9 @@ public final class OverhangingLosses implements PagedRead {
     }
 
     /**
-     * Returns an index of the archive from the range's end up to the watermark. Uses the cached one as far as it goes.
+     * Returns an index of the archive from a position up to the watermark. Uses the cached one as far as it goes.
      */
-    private Future<LossIndex> index(StreamSnapshot memory) {
+    private static Future<LossIndex> index(StreamSource source, StreamSnapshot memory, Position after) {
         // If archive files are lost, the fold archives their events again, and records those that it can't find as
         // losses. New losses then lie among old events, and a cached index lacks them. So the archive's count of lost
         // events serves as the index's version.
@@ -156,15 +175,15 @@ public final class OverhangingLosses implements PagedRead {
                         .count()
                 : source.archive().count().lost();
         Indexes.Key key = new Indexes.Key(source.stream().id(), version);
-        return grow(key, LossIndex.above(through, source.indexes().get(key)), source.watermark());
+        return grow(source, key, LossIndex.above(after, source.indexes().get(key)), source.watermark());
     }
 
     /** Extends an index page by page up to the watermark, and caches each step. */
-    private Future<LossIndex> grow(Indexes.Key key, LossIndex index, Position watermark) {
+    private static Future<LossIndex> grow(StreamSource source, Indexes.Key key, LossIndex index, Position watermark) {
         source.indexes().put(key, index);
         return index.through().isBefore(watermark)
                 ? source.onIndexPage(index.through(), () -> index.grown(source.archive(), watermark))
-                        .compose(grown -> grow(key, grown, watermark))
+                        .compose(grown -> grow(source, key, grown, watermark))
                 : Future.succeededFuture(index);
     }
 

@@ -22,7 +22,7 @@ class LossIndexesTest {
     }
 
     private void put(int stream, int pages) {
-        LossIndex.Page page = new LossIndex.Page(Position.ZERO, Position.MAX, Position.ZERO);
+        LossIndex.Page page = new LossIndex.Page(Position.ZERO, Position.MAX, Position.ZERO, Position.MAX);
         indexes.put(key(stream), new LossIndex(Position.ZERO, Position.MAX, Collections.nCopies(pages, page), null));
     }
 
