@@ -249,8 +249,16 @@ public record StreamRecord(
 
     /** The life after a write and a read at these times, 0 for none. No time goes back. */
     public Life lifeAfter(long writeMs, long readMs, long keyGoneMs) {
-        long idleMs = Math.max(writeMs, idleFromMs());
-        long fromMs = Math.max(Math.max(writeMs, readMs), lifeFromMs());
+        return lifeOf(Math.max(Math.max(writeMs, readMs), lifeFromMs()), Math.max(writeMs, idleFromMs()), keyGoneMs);
+    }
+
+    /** The life without any write or read after a time. */
+    public Life lifeUntil(long ms) {
+        long lastMs = Math.max(ms, createdMs);
+        return lifeOf(Math.min(lastMs, lifeFromMs()), Math.min(lastMs, idleFromMs()), keyGoneMs());
+    }
+
+    private Life lifeOf(long fromMs, long idleMs, long keyGoneMs) {
         return new Life(fromMs, keyGoneMs, idleMs == fromMs ? 0 : idleMs == createdMs ? Life.CREATION : idleMs);
     }
 

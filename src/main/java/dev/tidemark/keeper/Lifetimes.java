@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>an import, which is an append of events that bring their own, older ids;
  *   <li>a request that sets the lifetime;
+ *   <li>any use while a jump of the clock is in doubt ({@link UsesDuringClockJump});
  *   <li>a read, if the stream is set to expire after its last <i>use</i> ({@link StreamSettings#expiresFromUse}).
  * </ul>
  *
@@ -85,7 +86,7 @@ public final class Lifetimes {
     private final Clock clock;
 
     /** The reads and writes that came while the clock wasn't trusted. */
-    final UsesDuringClockJump usesDuringJump;
+    private final UsesDuringClockJump usesDuringJump;
 
     /** Logs the streams that finish or expire, and changes of the settings that remove events. */
     private volatile RemovalLog removals;
@@ -95,14 +96,7 @@ public final class Lifetimes {
         this.sources = sources;
         this.clock = clock;
         removals = new RemovalLog(clock);
-        usesDuringJump = new UsesDuringClockJump(
-                clock,
-                (stream, use) -> streams.nameLocks.run(
-                        stream.name(),
-                        () -> streams.catalog.revise(
-                                stream.entry,
-                                record -> record.with(
-                                        record.lifeAfter(use.writeMs(), use.readMs(), record.keyGoneMs())))));
+        usesDuringJump = new UsesDuringClockJump(clock, this::lowerLifetime);
     }
 
     public void logTo(RemovalLog log) {
@@ -122,7 +116,7 @@ public final class Lifetimes {
         }
     }
 
-    /** Stores or drops the uses that came during a jump of the clock, once that jump is accepted or undone. */
+    /** Corrects the times of the uses during a jump of the clock, once that jump is accepted or undone. */
     public void settleDoubts() {
         usesDuringJump.settle();
     }
@@ -193,14 +187,13 @@ public final class Lifetimes {
     }
 
     /**
-     * True if a deadline has passed for certain. The clock must be trusted, and no read or write may be waiting to be
-     * stored in the record. This process must also know the stream's last event: the stream is open, no other node may
+     * True if a deadline has passed for certain. The clock must be trusted. This process must also
+     * know the stream's last event: the stream is open, no other node may
      * have taken over the shard, and Redis is reachable.
      */
     private boolean isOver(KeeperStream stream, long atMs) {
         return atMs <= clock.retentionMs()
                 && clock.trouble().isEmpty()
-                && !usesDuringJump.isDue(stream)
                 && !stream.isDeleted()
                 && stream.snapshot().isOpen()
                 && stream.isOurs()
@@ -218,7 +211,10 @@ public final class Lifetimes {
     public Future<Void> endIfDue(KeeperStream stream, long writableSinceMs, Appends appends) {
         return recordKeyState(stream)
                 .compose(noted -> expiresMs(stream) <= clock.retentionMs() ? expire(stream) : Future.succeededFuture())
-                .compose(kept -> stream.isDeleted() || finishesMs(stream, writableSinceMs) > clock.retentionMs()
+                // The expiry counts from the finish's id, so a finish waits for the end of a jump.
+                .compose(kept -> stream.isDeleted()
+                                || finishesMs(stream, writableSinceMs) > clock.retentionMs()
+                                || !clock.doubt().isEmpty()
                         ? Future.succeededFuture()
                         : finish(stream, writableSinceMs, appends));
     }
@@ -233,10 +229,7 @@ public final class Lifetimes {
                     ExpectedEnd end = new ExpectedEnd(null, stream.newest());
                     return isOver(stream, finishesMs(stream, writableSinceMs))
                             ? appends.append(stream, 0, List.of(Finish.event(Finish.IDLE)), null, end)
-                                    .onSuccess(finished -> {
-                                        usesDuringJump.written(stream);
-                                        removals.add(RemovalLog.Kind.FINISHED, stream.name(), 1);
-                                    })
+                                    .onSuccess(finished -> removals.add(RemovalLog.Kind.FINISHED, stream.name(), 1))
                                     .<Void>mapEmpty()
                             : Future.succeededFuture();
                 }))
@@ -344,9 +337,9 @@ public final class Lifetimes {
                     stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs, Setting.EXPIRE_AT, Units.NONE), null);
         }
         // The setting is unchanged, so only the lifetime's start moves. Skip the write if it would move very little.
-        usesDuringJump.written(stream);
-        return lifetimeMs - leftMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4)
-                ? renewLifetime(stream, clock.wallMs(), 0)
+        long nowMs = usesDuringJump.timeOfUse(stream);
+        return nowMs - lifeSinceMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4) || usesDuringJump.isSettling(stream)
+                ? renewLifetime(stream, nowMs, 0)
                 : Future.succeededFuture();
     }
 
@@ -400,7 +393,6 @@ public final class Lifetimes {
      */
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
-        usesDuringJump.written(stream);
         // Older versions can't read headers, or an import's blanks and notices. So the record must name the newer
         // stored format before the first such event.
         int format = Headers.areIn(events)
@@ -417,20 +409,27 @@ public final class Lifetimes {
                     ? streams.ifAppendFits(NewEvent.bytes(events), () -> renewLifetime(stream, 0, 0))
                     : Future.failedFuture(refusal);
         }
-        // An imported id doesn't show when it was appended. If the stream has a lifetime, the record must hold that
-        // time.
-        long lifetimeMs = events.get(0).importId() == null
-                ? Units.NONE
-                : stream.settings().lifetimeMs();
-        if (lifetimeMs == Units.NONE) {
+        // An imported id doesn't show when it was appended, and neither does an id during a jump of the clock. If the
+        // stream has a lifetime, the record must hold that time.
+        long lifetimeMs = stream.settings().lifetimeMs();
+        if (lifetimeMs == Units.NONE
+                || (events.get(0).importId() == null && clock.doubt().isEmpty())) {
             return null;
         }
-        // Store a time ahead of the clock, so that the next imports needn't write. With a lead of 60 s, the record is
+        // Store a time ahead of the clock, so that the next appends needn't write. With a lead of 60 s, the record is
         // written again when less than 30 s of it is left. The stream can thus end late, but never early.
+        long nowMs = usesDuringJump.timeOfUse(stream);
         long leadMs = Math.min(IMPORT_LEAD_MS, lifetimeMs / 4);
-        return stream.entry.record().idleFromMs() >= clock.wallMs() + leadMs / 2
+        return stream.entry.record().idleFromMs() >= nowMs + leadMs / 2 && !usesDuringJump.isSettling(stream)
                 ? null
-                : renewLifetime(stream, clock.wallMs() + leadMs, 0);
+                : renewLifetime(stream, nowMs + leadMs, 0);
+    }
+
+    /** Stores the new time for a lifetime that a creation or a change has begun during a jump of the clock. */
+    Future<Void> begun(KeeperStream stream) {
+        return stream.settings().lifetimeMs() == Units.NONE || clock.doubt().isEmpty()
+                ? Future.succeededFuture()
+                : renewLifetime(stream, usesDuringJump.timeOfUse(stream), 0);
     }
 
     /**
@@ -439,16 +438,19 @@ public final class Lifetimes {
      * expiry.
      */
     Future<Void> renew(KeeperStream stream) {
-        usesDuringJump.read(stream);
-        if (!stream.settings().expiresFromUse() || lifeSinceMs(stream) >= clock.wallMs()) {
+        if (!stream.settings().expiresFromUse() || coversRead(stream)) {
             return Future.succeededFuture();
         }
         long leadMs = Math.min(READ_LEAD_MS, stream.settings().expireAfterMs() / 4);
         return streams.nameLocks.run(
                 stream.name(),
-                () -> lifeSinceMs(stream) >= clock.wallMs() || !clock.trouble().isEmpty()
+                () -> coversRead(stream) || !clock.trouble().isEmpty()
                         ? Future.succeededFuture()
-                        : renewLifetime(stream, 0, clock.wallMs() + leadMs));
+                        : renewLifetime(stream, 0, usesDuringJump.timeOfUse(stream) + leadMs));
+    }
+
+    private boolean coversRead(KeeperStream stream) {
+        return lifeSinceMs(stream) >= usesDuringJump.timeOfUse(stream) && !usesDuringJump.isSettling(stream);
     }
 
     /**
@@ -464,5 +466,16 @@ public final class Lifetimes {
     /** Stores the times of the last write and the last read in the stream's record; 0 leaves a time as it is. */
     private Future<Void> renewLifetime(KeeperStream stream, long writeMs, long readMs) {
         return streams.catalog.revise(stream.entry, record -> record.with(record.lifeAfter(writeMs, readMs, 0)));
+    }
+
+    /** Lowers those times to the present, but not below {@code usedMs}, and has the deadlines computed again. */
+    private Future<Void> lowerLifetime(KeeperStream stream, long usedMs) {
+        return streams.nameLocks
+                .run(
+                        stream.name(),
+                        () -> streams.catalog.revise(
+                                stream.entry,
+                                record -> record.with(record.lifeUntil(Math.max(usedMs, clock.wallMs())))))
+                .onSuccess(lowered -> streams.report(stream));
     }
 }

@@ -296,7 +296,7 @@ public final class StreamDirectory implements Streams {
         watchers.add(watcher);
     }
 
-    private void report(KeeperStream stream) {
+    void report(KeeperStream stream) {
         watchers.forEach(watcher -> watcher.accept(stream));
         storageChanged(stream);
     }
@@ -695,12 +695,12 @@ public final class StreamDirectory implements Streams {
                     if (others != null) {
                         others.created(stream);
                     }
-                    lifetimes.usesDuringJump.written(stream);
                     report(stream);
                     return new Created(stream, true);
                 })
                 .onFailure(failure -> count.remove(stream))
-                .andThen(ended -> listed.end(name));
+                .andThen(ended -> listed.end(name))
+                .compose(created -> lifetimes.begun(stream).map(created));
     }
 
     /** Changes the settings or the adoption of an existing stream. The caller holds the lock of its name. */
@@ -708,7 +708,6 @@ public final class StreamDirectory implements Streams {
         if (changed.isEmpty() && Objects.equals(adoption, stream.adoption())) {
             return Future.succeededFuture(new Created(stream, false));
         }
-        long idleFromMs = stream.entry.record().idleFromMs();
         StreamSettings before = stream.settings();
         return catalog.change(
                         stream.entry,
@@ -717,11 +716,6 @@ public final class StreamDirectory implements Streams {
                         settings -> checkWindow(stream, settings).compose(valid -> foldSorted(stream, settings)))
                 .compose(stored -> {
                     lifetimes.changed(stream, before);
-                    // The change has restarted a lifetime, if this time differs. That counts as a write; see
-                    // UsesDuringClockJump.
-                    if (stream.entry.record().idleFromMs() != idleFromMs) {
-                        lifetimes.usesDuringJump.written(stream);
-                    }
                     if (stream.isIdle() || stream.idleState().isUnopened()) {
                         // Opening wakes the stream, so that periodic jobs see the new settings.
                         var unused = stream.open();
@@ -732,6 +726,10 @@ public final class StreamDirectory implements Streams {
                             ? keepers.openWindow(stream)
                             : Future.succeededFuture();
                 })
+                .compose(applied ->
+                        changed.keySet().stream().anyMatch(Setting::isLifetime) && !before.equals(stream.settings())
+                                ? lifetimes.begun(stream)
+                                : Future.succeededFuture())
                 .map(new Created(stream, false));
     }
 

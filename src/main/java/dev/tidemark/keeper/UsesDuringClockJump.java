@@ -1,6 +1,5 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import java.util.Comparator;
@@ -9,81 +8,59 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
 
 /**
- * Remembers the reads and writes of streams while a forward jump of the clock isn't trusted yet, as after a machine's
- * sleep. Ids and records still get the old time then, so a stream in use could expire once the jump is accepted.
+ * The streams that are used while a forward jump of the clock isn't trusted yet, as after a machine's sleep. Their
+ * records get the new time at once, because ids still have the old one, and the next start would believe the new one.
+ * If the jump is undone, this class takes that time back.
  *
- * <p>If the jump is accepted, the uses are written to the streams' records with the new time. Otherwise they are
- * dropped. Any thread, but only one calls {@link #settle}.
+ * <p>Any thread, but only one calls {@link #settle}.
  */
 final class UsesDuringClockJump {
     private static final int WRITES_AT_ONCE = 256;
 
-    /** The times of the last write and the last read, by the machine's clock; 0 for none. */
-    record Use(long writeMs, long readMs) {
-        /** Combines this use with a later one, whose times win unless they are 0. */
-        private Use before(Use next) {
-            return new Use(next.writeMs == 0 ? writeMs : next.writeMs, next.readMs == 0 ? readMs : next.readMs);
-        }
-
-        /** This use without the times that lie after {@code nowMs}. */
-        private Use upTo(long nowMs) {
-            return new Use(writeMs <= nowMs ? writeMs : 0, readMs <= nowMs ? readMs : 0);
-        }
-    }
-
-    private static final Use NONE = new Use(0, 0);
-
     private final Clock clock;
-    private final BiFunction<KeeperStream, Use, Future<Void>> store;
-    /** Sorted, so that a simulation is deterministic. */
-    private final Map<KeeperStream, Use> uses = new ConcurrentSkipListMap<>(
+    private final BiFunction<KeeperStream, Long, Future<Void>> lower;
+    /** The believed time of each stream's last use. Sorted, so that a simulation is deterministic. */
+    private final Map<KeeperStream, Long> usedMs = new ConcurrentSkipListMap<>(
             Comparator.comparingLong(stream -> stream.id().generation().number()));
 
     private Future<?> storing = Future.succeededFuture();
 
-    UsesDuringClockJump(Clock clock, BiFunction<KeeperStream, Use, Future<Void>> store) {
+    /** @param lower lowers the times in a stream's record to the present, but not below the given time */
+    UsesDuringClockJump(Clock clock, BiFunction<KeeperStream, Long, Future<Void>> lower) {
         this.clock = clock;
-        this.store = store;
+        this.lower = lower;
     }
 
-    /** Remembers a write, or another change that restarts the times until finish and expiry. */
-    void written(KeeperStream stream) {
-        if (stream.settings().lifetimeMs() != Units.NONE && !clock.doubt().isEmpty()) {
-            // doubt() isn't empty while a jump is in question. latestMs() is then the time after the jump.
-            uses.merge(stream, new Use(clock.latestMs(), 0), Use::before);
+    /** Returns the time to store for a use of a stream, which is the new one during a jump. */
+    long timeOfUse(KeeperStream stream) {
+        long latestMs = clock.latestMs();
+        if (!clock.doubt().isEmpty()) {
+            usedMs.put(stream, clock.wallMs());
         }
+        return latestMs;
     }
 
-    void read(KeeperStream stream) {
-        if (stream.settings().expiresFromUse() && !clock.doubt().isEmpty()) {
-            uses.merge(stream, new Use(0, clock.latestMs()), Use::before);
-        }
+    /** True if the times in a stream's record are about to be lowered, and so cover no further use. */
+    boolean isSettling(KeeperStream stream) {
+        return usedMs.containsKey(stream) && clock.doubt().isEmpty();
     }
 
-    /** True if the stream has a use at an accepted time that isn't in its record yet. */
-    boolean isDue(KeeperStream stream) {
-        return !uses.getOrDefault(stream, NONE).upTo(clock.wallMs()).equals(NONE);
-    }
-
-    /** Stores or drops a batch of uses, once the jump is accepted or undone. Call it periodically. */
+    /** Lowers the times of a batch of streams to the present, once the jump is accepted or undone. Call it periodically. */
     void settle() {
-        if (uses.isEmpty() || !storing.isComplete() || !clock.doubt().isEmpty()) {
+        if (usedMs.isEmpty() || !storing.isComplete() || !clock.doubt().isEmpty()) {
             return;
         }
-        storing = Future.join(uses.entrySet().stream()
+        storing = Future.join(usedMs.entrySet().stream()
                 .limit(WRITES_AT_ONCE)
-                .map(entry -> settle(entry.getKey(), entry.getValue()))
+                .map(use -> settle(use.getKey(), use.getValue()))
                 .toList());
     }
 
-    private Future<Void> settle(KeeperStream stream, Use use) {
-        // If the jump was undone, the remembered times lie in the future, and are dropped here.
-        Use believed = use.upTo(clock.wallMs());
-        Future<Void> stored =
-                believed.equals(NONE) || stream.isDeleted() ? Future.succeededFuture() : store.apply(stream, believed);
+    private Future<Void> settle(KeeperStream stream, long useMs) {
+        Future<Void> stored = stream.isDeleted() ? Future.succeededFuture() : lower.apply(stream, useMs);
         return stored.andThen(done -> {
             if (done.succeeded()) {
-                uses.remove(stream, use);
+                usedMs.remove(stream, useMs);
             }
         });
     }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Streams finish and expire in time, and never early. */
@@ -116,8 +117,9 @@ class LifeScriptsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {480 * MINUTE_MS, 5 * MINUTE_MS})
-    void usesAfterASleepCountAtTheNewTimeAlsoAfterARestart(long sleepMs) throws Exception {
+    @CsvSource({"480, 75000, 3", "5, 75000, 3", "480, 0, 5", "5, 0, 5"})
+    void usesAfterASleepCountAtTheNewTimeAlsoAfterARestart(long sleepMinutes, long runMs, long restMinutes)
+            throws Exception {
         play(SERVER, "", s -> {
             List<String> all = List.of("unused", "appended", "read", "changed", "created");
             Map<String, Object> settings = Map.of("expire_after", "10m", "expire_from", "use");
@@ -126,16 +128,34 @@ class LifeScriptsTest {
             s.run(1_000);
             renew(s, "read");
             renew(s, "unused");
-            s.world.time.stepClock(sleepMs);
+            s.world.time.stepClock(sleepMinutes * MINUTE_MS);
             s.append("appended", "x");
             renew(s, "read");
             s.create("changed", settings);
             s.create("created", settings);
-            s.run(75_000);
+            s.run(runMs);
             s.killAndStart();
             s.run(8 * MINUTE_MS);
             assertEquals(all.subList(1, 5), all.stream().filter(s::has).toList());
-            s.run(3 * MINUTE_MS);
+            s.run(restMinutes * MINUTE_MS);
+            assertEquals(List.of(), all.stream().filter(s::has).toList());
+        });
+    }
+
+    @Test
+    void usesDuringAJumpThatIsUndoneCountAtTheOldTime() throws Exception {
+        play(SERVER, "", s -> {
+            List<String> all = List.of("appended", "read");
+            all.forEach(name -> s.create(name, Map.of("expire_after", "2m", "expire_from", "use")));
+            s.run(MINUTE_MS);
+            s.world.time.stepClock(480 * MINUTE_MS);
+            s.append("appended", "x");
+            renew(s, "read");
+            s.run(1_000);
+            s.world.time.stepClock(-480 * MINUTE_MS);
+            s.run(2 * MINUTE_MS - 5_000);
+            assertEquals(all, all.stream().filter(s::has).toList());
+            s.run(10_000);
             assertEquals(List.of(), all.stream().filter(s::has).toList());
         });
     }
