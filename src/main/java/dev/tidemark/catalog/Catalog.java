@@ -51,7 +51,7 @@ public final class Catalog {
     private final RandomGenerator random;
     private final KeyedSerializer<StreamId> writes;
     private final Map<StreamName, String> conflicts = new ConcurrentSkipListMap<>();
-    private final RecentDeletions deletions = new RecentDeletions();
+    public final RecentDeletions deletions = new RecentDeletions();
     private volatile Consumer<StreamId> onRevised = stream -> {};
 
     /**
@@ -141,7 +141,7 @@ public final class Catalog {
         Map<Setting, Object> chosen = rules.ofNew(id, wanted, byName);
         StreamRecord record = StreamRecord.ofNew(id, chosen, clock.wallMs(), adoption, membership, lastLoss);
         // An adopted key keeps its entries when its stream is deleted.
-        boolean replaces = adoption == null && !name.isHidden() && deletions.has(name);
+        boolean replaces = adoption == null && deletions.has(name);
         return new CatalogEntry(replaces ? record.replacing() : record, rules.checked(id, chosen));
     }
 
@@ -276,7 +276,7 @@ public final class Catalog {
                     .map(buried -> {
                         stream.hasEnded = true;
                         conflicts.remove(stream.id().name());
-                        deletions.add(stream.id().name());
+                        deletions.add(stream.id().name(), null);
                         return null;
                     });
         });

@@ -8,6 +8,7 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -951,6 +952,16 @@ public final class StreamDirectory implements Streams {
         if (newestMs >= nowMs) {
             deletedAheadMs.put(name, newestMs);
         }
+    }
+
+    @Override
+    public void keepEndOfDeleted(StreamName name, Cursor end) {
+        catalog.deletions.add(name, end);
+    }
+
+    @Override
+    public @Nullable Cursor endOfDeleted(StreamName name) {
+        return catalog.deletions.endOf(name);
     }
 
     @Override

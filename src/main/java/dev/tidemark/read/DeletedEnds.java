@@ -4,14 +4,13 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import java.util.LinkedHashMap;
+import dev.tidemark.stream.Streams;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ends of the streams that a shard has deleted last. A reader that returns to such a stream can then learn whether it has missed events.
+ * Reports the end of a recently deleted stream to a reader that returns, which then knows whether it has missed events.
  *
  * <ol>
  *   <li>The shard adds the stream's last cursor to the reader's error ({@link #addTo}).
@@ -21,26 +20,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread.
  */
 public final class DeletedEnds {
-    private static final int STREAMS_MAX = 10_000;
     private static final String LAST_CURSOR = "last_cursor";
 
-    /** Oldest first. Guarded by this object. */
-    private final Map<StreamName, Cursor> ends = new LinkedHashMap<>();
+    private final Streams streams;
 
-    /** @param end the cursor of a reader that has all events; null if it isn't known */
-    synchronized void deleted(StreamName name, @Nullable Cursor end) {
-        ends.remove(name);
-        if (end != null) {
-            ends.put(name, end);
-        }
-        if (ends.size() > STREAMS_MAX) {
-            ends.remove(ends.keySet().iterator().next());
-        }
+    DeletedEnds(Streams streams) {
+        this.streams = streams;
     }
 
     /** Adds the last cursor to an error that means that the reader's stream is gone. Other errors stay as they are. */
-    public synchronized Problem addTo(Problem problem, StreamName name) {
-        Cursor end = isOfDeletion(problem) ? ends.get(name) : null;
+    public Problem addTo(Problem problem, StreamName name) {
+        Cursor end = isOfDeletion(problem) ? streams.endOfDeleted(name) : null;
         return end == null ? problem : problem.with(LAST_CURSOR, end.toString());
     }
 

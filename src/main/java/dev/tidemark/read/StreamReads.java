@@ -6,7 +6,6 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
-import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -87,7 +86,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     public final ReadMetrics metrics = new ReadMetrics();
     public final LiveFollowers followers;
-    public final DeletedEnds deletedEnds = new DeletedEnds();
+    public final DeletedEnds deletedEnds;
     private final Ports ports;
     private final ReadLimits limits;
     private final ClientMemory memory;
@@ -136,6 +135,7 @@ public final class StreamReads implements Reads, Audits.Port {
     public StreamReads(Ports ports, ReadLimits limits, ClientMemory memory) {
         this.memory = memory;
         this.ports = ports;
+        deletedEnds = new DeletedEnds(ports.streams());
         this.limits = limits;
         seams = new SeamRead(ports.folds(), ports.clock());
         liveTail = new LiveTail(ports.folds(), ports.loops());
@@ -620,13 +620,12 @@ public final class StreamReads implements Reads, Audits.Port {
     public void changed(LiveStream stream) {
         if (stream.isDeleted() && !stream.name().isJournal() && stream.membership() == null) {
             StreamSnapshot last = stream.snapshot();
-            Generation generation = stream.id().generation();
-            Position closedEnd = last.isOpen() ? null : closedEnd(stream);
-            deletedEnds.deleted(
-                    stream.name(),
-                    last.isOpen()
-                            ? new Cursor(generation, last.tail(), last.arrivesInOrder() ? List.of() : last.arrived())
-                            : closedEnd == null ? null : new Cursor(generation, closedEnd));
+            Position end = last.isOpen() ? last.tail() : closedEnd(stream);
+            if (end != null) {
+                List<Position> floors = !last.isOpen() || last.arrivesInOrder() ? List.of() : last.arrived();
+                ports.streams()
+                        .keepEndOfDeleted(stream.name(), new Cursor(stream.id().generation(), end, floors));
+            }
         }
     }
 

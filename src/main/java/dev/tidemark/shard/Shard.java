@@ -225,6 +225,10 @@ public final class Shard {
                 clock,
                 machine.random(),
                 callers);
+        state.addDeletionsTo(catalog.deletions);
+        opened.listing()
+                .unfinished()
+                .forEach(stream -> catalog.deletions.add(stream.id().name(), null));
         ShardOptions.Streams rules = options.streams();
         streams = new StreamDirectory(
                 catalog,

@@ -1,6 +1,7 @@
 package dev.tidemark.stream;
 
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -175,6 +176,14 @@ public interface Streams {
      */
     default Future<Void> release(LiveStream stream, Position entry) {
         return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be adopted here"));
+    }
+
+    /** Remembers the cursor of a reader that has all events of a stream that has just been deleted. */
+    default void keepEndOfDeleted(StreamName name, Cursor end) {}
+
+    /** That cursor, for the last deleted stream of a name; null if it isn't known. */
+    default @Nullable Cursor endOfDeleted(StreamName name) {
+        return null;
     }
 
     /** The last position that a deleted stream of the same name may have had; {@link Position#ZERO} if none is known. */

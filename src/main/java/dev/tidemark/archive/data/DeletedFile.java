@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -24,13 +25,13 @@ import java.util.Set;
  *
  * <p>With an external Redis, each erasure adds a random number too, by which Redis exposes an older copy of the file.
  *
- * <p>Each entry is the stream's generation, a random number of 8 bytes. So the list reveals no names, and needs no
- * checksum: a damaged entry is very unlikely to match any stream. A full file is renamed to {@code deleted.old}, which
- * replaces the previous file of that name. Look-ups search both files.
+ * <p>Each entry is a number of 8 bytes: a stream's generation, which is random, or the hash of its name. So the list
+ * needs no checksum: a damaged entry, or one of another kind, is very unlikely to match any stream. A full file is
+ * renamed to {@code deleted.old}, which replaces the previous file of that name. Look-ups search both files.
  */
 public final class DeletedFile {
-    /** Number of entries in a full file. The two files keep between one and two times as many deletions. */
-    static final int KEPT = 1_000_000;
+    /** Number of entries in a full file. The two files keep between one and two times as many. */
+    static final int KEPT = 2_000_000;
 
     private final Path file;
     private final Path older;
@@ -44,10 +45,10 @@ public final class DeletedFile {
         bytesMax = (long) kept * Long.BYTES;
     }
 
-    /** Adds generations, which are on disk when the call returns. */
-    public void add(Collection<Generation> deleted) {
+    /** Adds entries, which are on disk when the call returns. */
+    public void add(Collection<Long> deleted) {
         ByteBuffer numbers = ByteBuffer.allocate(deleted.size() * Long.BYTES);
-        deleted.forEach(generation -> numbers.putLong(generation.number()));
+        deleted.forEach(numbers::putLong);
         try {
             if (Files.exists(file) && Files.size(file) >= bytesMax) {
                 Files.move(file, older, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -72,6 +73,31 @@ public final class DeletedFile {
                     throw new IOException("nothing could be written");
                 }
             }
+        }
+    }
+
+    /** Returns at most this many of the last entries, oldest first. */
+    public List<Long> last(int count) {
+        List<Long> entries = new ArrayList<>();
+        for (Path part : List.of(file, older)) {
+            if (Files.exists(part)) {
+                entries.addAll(0, last(part, count - entries.size()));
+            }
+        }
+        return entries;
+    }
+
+    private static List<Long> last(Path part, int count) {
+        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(part)))) {
+            long all = Files.size(part) / Long.BYTES;
+            in.skipNBytes(Math.max(0, all - count) * Long.BYTES);
+            List<Long> entries = new ArrayList<>();
+            while (entries.size() < Math.min(all, count)) {
+                entries.add(in.readLong());
+            }
+            return entries;
+        } catch (IOException e) {
+            throw Disk.failed("the deleted streams in " + part + " can't be read", e);
         }
     }
 

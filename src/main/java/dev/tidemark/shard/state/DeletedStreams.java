@@ -2,11 +2,13 @@ package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DeletedFile;
+import dev.tidemark.catalog.RecentDeletions;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.shard.recovery.ProgressMarks;
 import io.vertx.core.Future;
@@ -35,8 +37,11 @@ final class DeletedStreams {
     private final Vertx vertx;
     private final DeletedFile file;
 
+    /** Read by {@link #takeFrom}, for {@link #takeEarlier}. */
+    private volatile List<Long> earlier = List.of();
+
     // Guarded by this object.
-    private final List<Generation> waiting = new ArrayList<>();
+    private final List<Long> waiting = new ArrayList<>();
     private Future<Boolean> lastWrite = Future.succeededFuture(true);
 
     DeletedStreams(Vertx vertx, DeletedFile file) {
@@ -48,17 +53,22 @@ final class DeletedStreams {
      * Records a deletion or an erasure. Those that arrive during a write share the next one. Never fails, because both
      * must work on a full disk.
      *
+     * @param name the deleted stream's; null for an erasure
      * @param marks null if Redis is the server's own
      */
-    Future<Void> add(Generation number, @Nullable ProgressMarks marks) {
-        return write(number)
+    Future<Void> add(Generation number, @Nullable StreamName name, @Nullable ProgressMarks marks) {
+        return write(number, name)
                 .compose(isWritten -> isWritten && marks != null ? marks.removed(number) : Future.succeededFuture());
     }
 
-    private synchronized Future<Boolean> write(Generation number) {
-        waiting.add(number);
+    private synchronized Future<Boolean> write(Generation number, @Nullable StreamName name) {
         // The first waiting deletion schedules a write, which takes all that wait by then.
-        if (waiting.size() == 1) {
+        boolean isFirst = waiting.isEmpty();
+        waiting.add(number.number());
+        if (name != null && !name.isHidden()) {
+            waiting.add(RecentDeletions.keyOf(name.diskName()));
+        }
+        if (isFirst) {
             lastWrite = lastWrite
                     .compose(before -> vertx.executeBlocking(Executors.callable(() -> file.add(takeWaiting())), false))
                     .onFailure(failure -> LOG.warn("{}", failure.getMessage()))
@@ -77,9 +87,16 @@ final class DeletedStreams {
         }
     }
 
-    private synchronized List<Generation> takeWaiting() {
-        List<Generation> taken = List.copyOf(waiting);
+    private synchronized List<Long> takeWaiting() {
+        List<Long> taken = List.copyOf(waiting);
         waiting.clear();
+        return taken;
+    }
+
+    /** Returns the file's last entries at the start, once. They include the keys of the deleted names. */
+    List<Long> takeEarlier() {
+        List<Long> taken = earlier;
+        earlier = List.of();
         return taken;
     }
 
@@ -94,6 +111,7 @@ final class DeletedStreams {
      *     their keys from Redis again
      */
     StreamRecords.Listing takeFrom(Map<String, String> registry, StreamRecords.Listing folders, YoungStreams young) {
+        earlier = file.last(RecentDeletions.NAMES_MAX);
         Set<StreamId> onDisk = Stream.concat(folders.streams().stream(), folders.unfinished().stream())
                 .map(StreamRecord::id)
                 .collect(Collectors.toSet());

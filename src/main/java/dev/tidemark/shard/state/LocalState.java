@@ -13,6 +13,7 @@ import dev.tidemark.archive.shared.ReturnedStreams;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.RecentDeletions;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
@@ -384,13 +385,18 @@ public final class LocalState implements ShardState {
     }
 
     @Override
+    public void addDeletionsTo(RecentDeletions deletions) {
+        deletions.addEarlier(deleted.takeEarlier());
+    }
+
+    @Override
     public Future<Void> keepDeletion(StreamId stream) {
-        return deleted.add(stream.generation(), marks);
+        return deleted.add(stream.generation(), stream.name(), marks);
     }
 
     @Override
     public Future<Void> keepErasure() {
-        return marks == null ? Future.succeededFuture() : deleted.add(Generation.random(random), marks);
+        return marks == null ? Future.succeededFuture() : deleted.add(Generation.random(random), null, marks);
     }
 
     @Override

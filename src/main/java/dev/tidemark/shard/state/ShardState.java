@@ -1,6 +1,7 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.RecentDeletions;
 import dev.tidemark.shard.ShardIds;
 import dev.tidemark.shard.storage.Storage;
 
@@ -18,4 +19,7 @@ public interface ShardState extends ShardIds.Store {
 
     /** Creates the shard's kind of storage. Called once. */
     Storage storage(Storage.Dependencies dependencies);
+
+    /** Adds the streams that earlier owners have deleted, if this state lists them. Called once, before the shard serves. */
+    default void addDeletionsTo(RecentDeletions deletions) {}
 }

@@ -2,6 +2,8 @@ package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.store.Pruning;
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.RecentDeletions;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
@@ -9,7 +11,9 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.StreamEnd;
 import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.VertxContexts;
@@ -41,6 +45,9 @@ public final class ClusterStorage extends TieredStorage {
     private final JournalHolds holds;
 
     private final TierRules rules;
+
+    /** The shard's recent deletions, until they have those of earlier owners. */
+    private volatile @Nullable RecentDeletions unfilled;
 
     /**
      * @param epoch number of this owner
@@ -171,9 +178,28 @@ public final class ClusterStorage extends TieredStorage {
     }
 
     @Override
+    public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
+        super.attach(catalog, streams, retention);
+        unfilled = catalog.deletions;
+    }
+
+    /** Learns the deletions of earlier owners from their tombstones. A take-over doesn't wait for that listing. */
+    private Future<Void> fillDeletions() {
+        RecentDeletions deletions = unfilled;
+        return deletions == null || !tier.metrics().isReached()
+                ? Future.succeededFuture()
+                : tier.deletedKeys().map(keys -> {
+                    deletions.addEarlier(keys);
+                    unfilled = null;
+                    return null;
+                });
+    }
+
+    @Override
     public void beginWork(Audits audits) {
         super.beginWork(audits);
         BackgroundWork work = dependencies.work();
+        work.repeatQuietly("the tombstones in the tier can't be listed", this::fillDeletions);
         long eraseWithinMs = dependencies.options().eraseWithinMs();
         work.every(
                 Math.min(BackgroundWork.SELDOM_MS, eraseWithinMs / 4),

@@ -396,6 +396,11 @@ public final class TierUpload {
         objects.tombstones.sweepIfDue(keptMs, objects.records::has);
     }
 
+    /** See {@link Tombstones#lastKeys}. */
+    public List<Long> deletedKeys() throws IOException {
+        return objects.tombstones.lastKeys();
+    }
+
     /** Ends the uploads in progress after their present segments. Any thread. */
     public void stop() {
         stopped = true;

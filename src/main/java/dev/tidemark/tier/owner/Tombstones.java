@@ -1,5 +1,6 @@
 package dev.tidemark.tier.owner;
 
+import dev.tidemark.catalog.RecentDeletions;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
@@ -85,6 +86,18 @@ public final class Tombstones {
         return store.list(ROOT).stream()
                 .collect(Collectors.toMap(
                         object -> object.name().replaceFirst("[^/]*$", ""), Tombstones::timeOf, Math::max));
+    }
+
+    /** The {@link RecentDeletions#keyOf keys} of the streams that were deleted last, oldest first. */
+    List<Long> lastKeys() throws IOException {
+        Map<String, Long> all = all(store);
+        return all.entrySet().stream()
+                .sorted(Map.Entry.<String, Long>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
+                .skip(Math.max(0, all.size() - RecentDeletions.NAMES_MAX))
+                .map(deleted ->
+                        new StreamObjects(StreamObjects.ROOT + deleted.getKey().substring(ROOT.length())))
+                .map(stream -> RecentDeletions.keyOf(stream.diskFolder().replaceFirst("/.*", "")))
+                .toList();
     }
 
     /** A tombstone of an older release has no time in its name, and always counts. */

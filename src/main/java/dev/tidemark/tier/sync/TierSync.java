@@ -617,6 +617,11 @@ public final class TierSync {
         });
     }
 
+    /** Lists the tombstones for {@link dev.tidemark.catalog.RecentDeletions#addEarlier}. */
+    public Future<List<Long>> deletedKeys() {
+        return uploads.call(() -> tier.upload.deletedKeys());
+    }
+
     /** Deletes a shard's tombstones that are older than {@code keptMs}, if a check of them is due. */
     public Future<?> sweepTombstones(long keptMs) {
         return !metrics().isReached()
