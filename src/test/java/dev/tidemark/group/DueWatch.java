@@ -70,7 +70,10 @@ final class DueWatch {
         if (isUndone || before == null) {
             return;
         }
-        if (mark.state() == State.SCHEDULED) {
+        if (mark.state() == State.SCHEDULED && before.state() == State.SCHEDULED) {
+            // A job that is gone becomes due. Its former time still holds for a delivery.
+            check(mark.deliveries() == before.deliveries(), "the new due time of " + id + " counts");
+        } else if (mark.state() == State.SCHEDULED) {
             group.postponed.put(id, hold.times().get(index));
             check(mark.deliveries() == before.deliveries() - 1, "the postponement of " + id + " counts");
         } else if (before.state() == State.SCHEDULED && mark.state() == State.DUE && !group.settings.ordered()) {

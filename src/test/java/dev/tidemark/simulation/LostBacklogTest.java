@@ -1,12 +1,15 @@
 package dev.tidemark.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.GroupInfo;
 import dev.tidemark.group.Groups;
+import dev.tidemark.group.Settle;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
@@ -78,6 +81,48 @@ class LostBacklogTest {
             assertEquals(List.of(), take(s).gaps());
             for (GroupInfo status : statuses(s)) {
                 assertEquals(List.of(50L, ""), List.of(status.tally().missed(), status.trouble()));
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SERVER, true, RELEASE", "SERVER, false, POSTPONE", "CLUSTER, true, POSTPONE"})
+    void soDoTheyForPendingJobsThatNoWorkerHolds(Plan.Kind kind, boolean isYoung, Settle.Verb verb) throws Exception {
+        ShardScene.play(kind, isYoung ? ShardScene.YOUNG : ShardScene.FOLDERS, s -> {
+            s.create("s", Map.of("event_max_age", "20s"));
+            s.call(backend ->
+                    backend.groups().put(GROUP, Start.EARLIEST, Map.of("ack_wait", "1h"), Groups.Existing.KEEP));
+            appendJobs(s, 4);
+            Take all = new Take("w", 9, 1 << 20, 0, List.of(), Take.Mode.PLAIN, 1);
+            List<Position> ids = List.copyOf(s.read("s").byId().keySet());
+            assertEquals(
+                    4,
+                    s.call(backend -> backend.groups().take(GROUP, all))
+                            .deliveries()
+                            .size());
+            long delayMs = verb == Settle.Verb.RELEASE ? 0 : 86_400_000;
+            s.call(backend -> backend.groups().settle(GROUP, new Settle(verb, "w", ids.subList(1, 4), delayMs, "")));
+            s.run(3_000);
+            assertEquals(List.of(), s.figures().groups().warnings());
+
+            s.runUntil(
+                    "the jobs are removed",
+                    () -> s.kept("s").erasure().through().equals(ids.get(3)));
+            s.runUntil(
+                    "health warns",
+                    () -> s.figures().groups().warnings().toString().contains("were gone"));
+            for (GroupInfo status : statuses(s)) {
+                assertEquals(List.of(3L, 0L), List.of(status.tally().missed(), status.mismatches()));
+                assertTrue(status.trouble().startsWith("3 events were gone"), status::trouble);
+            }
+
+            s.call(backend -> backend.groups().settle(GROUP, Settle.of(Settle.Verb.ACK, "w", ids.subList(0, 1))));
+            assertFalse(take(s).gaps().isEmpty());
+            assertEquals(List.of(), take(s).gaps());
+            for (GroupInfo status : statuses(s)) {
+                assertEquals(
+                        List.of(3L, 4L, 0L, ""),
+                        List.of(status.tally().missed(), status.tally().passed(), status.pending(), status.trouble()));
             }
         });
     }

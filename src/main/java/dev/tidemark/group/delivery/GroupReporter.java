@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,15 +39,23 @@ final class GroupReporter {
     /** Longest wait for the text of an order key, in a quiet call. */
     private static final long QUIET_KEY_MS = 250;
 
+    /** Most scheduled events that one take makes due, because they are gone. */
+    private static final int BROUGHT_FORWARD_MAX = 1_000;
+
     private final JournaledGroups journaled;
     private final Group group;
+    private final PendingActions actions;
     private final Ages ages;
     private long nextWatchMs = Long.MIN_VALUE;
+
+    /** The last result of {@link #pendingGoneThrough}, until a take has used it. */
+    private Position goneThrough = Position.ZERO;
 
     /** True while the health check has the warning from {@link #updateHealth}. */
     private boolean warns;
 
-    GroupReporter(JournaledGroups journaled, Group group) {
+    GroupReporter(JournaledGroups journaled, Group group, PendingActions actions) {
+        this.actions = actions;
         this.journaled = journaled;
         this.group = group;
         ages = new Ages(journaled, group);
@@ -101,6 +110,45 @@ final class GroupReporter {
         return MissedEvents.before(ahead.next, ordinal, ahead.idleOrdinal, group, journaled.source);
     }
 
+    /**
+     * Finds the position up to which the pending events that no consumer holds are gone, as after retention. A held
+     * event isn't missed yet, because its consumer has the payload. Never fails.
+     */
+    private Future<Position> pendingGoneThrough(boolean quiet) {
+        TrackedEvent first = group.pending.size() > group.held.size() && journaled.source.mayLackEvents()
+                ? unheldThrough(Position.MAX).findFirst().orElse(null)
+                : null;
+        if (first == null) {
+            return Future.succeededFuture(Position.ZERO);
+        }
+        return ahead(journaled.source.id().generation().lastBelow(first.id), quiet)
+                .map(found -> {
+                    Pages.First next = found.next;
+                    Position id = next == null ? null : next.id();
+                    return next == null ? Position.ZERO : id == null ? next.reached() : id.previous();
+                });
+    }
+
+    private Stream<TrackedEvent> unheldThrough(Position through) {
+        return group.pending.headMap(through, true).values().stream()
+                .filter(tracked -> tracked.state.state() != State.HELD);
+    }
+
+    /** Makes the scheduled events due that a status has found gone, so that a take reports them and ends the warning. */
+    void bringForwardGone() {
+        if (goneThrough.equals(Position.ZERO)) {
+            return;
+        }
+        long wallMs = journaled.ports.clock().wallMs();
+        List<TrackedEvent> gone = unheldThrough(goneThrough)
+                .filter(tracked -> tracked.isScheduled() && tracked.dueMs > wallMs)
+                .limit(BROUGHT_FORWARD_MAX)
+                .toList();
+        gone.forEach(actions::bringForward);
+        actions.makeScheduledDue();
+        goneThrough = gone.size() < BROUGHT_FORWARD_MAX ? Position.ZERO : goneThrough;
+    }
+
     /** Updates the group's warning in the health check, while takes come but no client asks for the status. */
     void watch(Position skippedThrough) {
         if ((warns || BlockageWarnings.isPossible(group)) && journaled.ports.nowMs() >= nextWatchMs) {
@@ -151,32 +199,37 @@ final class GroupReporter {
         Position next = nextId(ahead);
         KeyQueues.Backlog queue = BlockageWarnings.blockingQueue(group);
         updateHealth(next);
-        if (missed(ahead) > 0) {
-            PendingActions.warnOfLoss(journaled, group);
-        }
         return (next == null ? Future.succeededFuture(0L) : ages.firstDueMs(next))
                 .compose(dueMs -> KeyTexts.of(
                                 journaled,
                                 group,
                                 queue == null ? List.of() : List.of(queue.first()),
                                 quiet ? QUIET_KEY_MS : KeyTexts.WAIT_MS)
-                        .map(keys -> describe(ahead, withConsumers, dueMs, keys)));
+                        .compose(keys -> pendingGoneThrough(quiet).map(gone -> {
+                            long missed = missed(ahead) + unheldThrough(gone).count();
+                            if (missed > 0 && journaled.has(group)) {
+                                actions.warnOfLoss();
+                                goneThrough = gone;
+                            }
+                            return describe(ahead, missed, withConsumers, dueMs, keys);
+                        })));
     }
 
     /**
      * Builds the status from the results of the reads.
      *
+     * @param missed the events that are gone, and that no take has counted yet
      * @param firstDueMs the earliest time at which an event after the position may be due, Unix milliseconds
      * @param keys the texts of order keys, by event id
      */
-    private GroupInfo describe(Ahead ahead, boolean withConsumers, long firstDueMs, Map<Position, String> keys) {
+    private GroupInfo describe(
+            Ahead ahead, long missed, boolean withConsumers, long firstDueMs, Map<Position, String> keys) {
         Pages.First next = ahead.next;
         // The ordinal of the stream's newest event. The first value is known only for an idle stream, and the second
         // only for an awake one. An unknown value is -1.
         long lastOrdinal = Math.max(ahead.idleOrdinal, journaled.source.lastOrdinal());
         Position finish = journaled.source.finish();
         Position id = nextId(ahead);
-        long missed = missed(ahead);
         Long behind = null;
         Long behindMs = null;
         if (next != null && lastOrdinal >= 0) {
@@ -265,7 +318,7 @@ final class GroupReporter {
         String loss = missed == 0
                 ? ""
                 : (missed == 1 ? "events" : missed + " events")
-                        + " were gone before the group got them; the next take reports the gap";
+                        + " were gone before the group was done with them; the next take reports the gap";
         if (group.settings.paused()) {
             return BlockageWarnings.join(
                     "the group is paused; set paused=false to go on", loss, EarlyRemoval.of(journaled, group, id));

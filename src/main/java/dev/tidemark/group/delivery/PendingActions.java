@@ -282,10 +282,6 @@ final class PendingActions {
     }
 
     void warnOfLoss() {
-        warnOfLoss(journaled, group);
-    }
-
-    static void warnOfLoss(JournaledGroups journaled, Group group) {
         journaled
                 .ports
                 .warnings()

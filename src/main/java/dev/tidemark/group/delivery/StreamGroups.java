@@ -156,7 +156,7 @@ final class StreamGroups {
     private Parts parts(Group group) {
         Parts parts = used.computeIfAbsent(group.name, first -> {
             PendingActions actions = new PendingActions(journaled, group);
-            GroupReporter reporter = new GroupReporter(journaled, group);
+            GroupReporter reporter = new GroupReporter(journaled, group, actions);
             return new Parts(group, actions, new Takes(journaled, group, actions, reporter), reporter);
         });
         parts.actions.expire();
@@ -383,7 +383,10 @@ final class StreamGroups {
     // ---- events
 
     Future<Taken> take(GroupId id, Take take, Lease handed) {
-        return with(id, parts -> parts.takes.take(take, handed));
+        return with(id, parts -> {
+            parts.reporter.bringForwardGone();
+            return parts.takes.take(take, handed);
+        });
     }
 
     Future<Void> withdraw(GroupId id, String consumer, long ticket) {
