@@ -153,6 +153,11 @@ final class FollowNotes {
         }
     }
 
+    void writtenToGone(LogFile file, long bytes) {
+        out.accept("at least " + bytes + " bytes of " + log + " are missing: a writer has continued in " + file.name()
+                + ", which is compressed, moved or deleted now. Use delaycompress, and let each writer reopen the log");
+    }
+
     void denied(AccessDeniedException e, long nowNs) {
         if (denied.lasts(nowNs)) {
             once("denied " + e.getFile(), "no right to read " + e.getFile() + "; waiting for it");

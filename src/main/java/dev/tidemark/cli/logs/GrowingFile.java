@@ -34,6 +34,8 @@ final class GrowingFile {
     /** The file in which the current position was last read. Its writer may continue after it was deleted or moved away. */
     private @Nullable LogFile open;
 
+    private @Nullable LeftFile lastLeft;
+
     private long waitingSinceNs = Long.MAX_VALUE;
 
     /** The position after which the next lines lie, with its file. The index is {@link #CURRENT}, or that of an earlier position. */
@@ -57,6 +59,9 @@ final class GrowingFile {
         try {
             while (true) {
                 FileMatching seen = matchFiles();
+                if (lastLeft != null && !lastLeft.watch(seen, progress, notes, nowNs)) {
+                    watch(null);
+                }
                 Source source = source(seen);
                 if (source != null) {
                     return read(seen, source, Limit.of(linesMax, bytesMax));
@@ -304,7 +309,9 @@ final class GrowingFile {
             return false;
         }
         LogFile found = after.current();
-        notes.leaving(after, fileOfCurrent(after), next, progress);
+        LogFile left = fileOfCurrent(after);
+        notes.leaving(after, left, next, progress);
+        watch(left == null || left instanceof GzipLogFile ? null : new LeftFile(left, left.size()));
         learn(after);
         LogPosition position = progress.current();
         List<LogPosition> earlier = new ArrayList<>(progress.earlier());
@@ -330,6 +337,11 @@ final class GrowingFile {
         open = next;
         waitingSinceNs = Long.MAX_VALUE;
         return true;
+    }
+
+    private void watch(@Nullable LeftFile left) {
+        lastLeft = left;
+        folder.watch(left == null ? null : left.file);
     }
 
     private boolean isGraceOver(long nowNs) {

@@ -63,6 +63,7 @@ public class LogFolder implements Closeable {
     private final Path path;
     private final Map<String, LogNames> names = new HashMap<>();
     private Map<Long, LogFile> files = new HashMap<>();
+    private @Nullable LogFile watched;
 
     /** @param path the newest file; may be missing */
     public LogFolder(Path path) {
@@ -71,6 +72,11 @@ public class LogFolder implements Closeable {
 
     Path path() {
         return path;
+    }
+
+    /** Keeps one more file open even if it is deleted, in place of the one before; null for none. */
+    void watch(@Nullable LogFile file) {
+        watched = file;
     }
 
     /** True if {@code other} is the newest file, or could be mistaken for a rotated one. */
@@ -122,7 +128,7 @@ public class LogFolder implements Closeable {
             }
         }
         for (LogFile file : before.values()) {
-            if (file.equals(kept)) {
+            if (file.equals(kept) || file.equals(watched)) {
                 files.put(file.inode(), file);
             } else if (!file.equals(files.get(file.inode()))) {
                 file.close();
@@ -136,7 +142,7 @@ public class LogFolder implements Closeable {
         boolean gzip =
                 !entry.path().equals(path) && LogNames.isGzip(entry.path().toString());
         LogFile file = before.get(entry.inode());
-        if (file == null || !(file.isInUse() || file.equals(kept))) {
+        if (file == null || !(file.isInUse() || file.equals(kept) || file.equals(watched))) {
             file = gzip ? new GzipLogFile(entry) : new LogFile(entry);
         }
         file.listedAs(entry);

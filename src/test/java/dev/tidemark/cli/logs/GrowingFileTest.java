@@ -378,6 +378,38 @@ class GrowingFileTest {
         assertEquals("", rest());
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void linesThatGoToAFileThatWasLeftAndIsGoneAreReported(boolean isCompressed, boolean isWrittenLate)
+            throws IOException {
+        write(log, "1\n");
+        assertEquals("1", rest());
+        try (FileChannel slowWriter = FileChannel.open(log, StandardOpenOption.APPEND)) {
+            rename("app.log.1");
+            write(log, "2\n");
+            assertEquals("2", rest());
+            write(dir.resolve("app.log.1"), "3\n");
+            if (isCompressed) {
+                compress("app.log.1");
+                assertEquals("3", rest());
+            } else {
+                assertEquals("3", rest());
+                Files.delete(dir.resolve("app.log.1"));
+            }
+            assertEquals("", rest());
+            assertNoLoss();
+            slowWriter.write(StandardCharsets.UTF_8.encode(isWrittenLate ? "late\n" : ""));
+        }
+        write(log, "4\n");
+        assertEquals("4", rest());
+        assertEquals(
+                isWrittenLate ? 1 : 0,
+                notes.stream()
+                        .filter(note -> note.contains("5 bytes of app.log are missing"))
+                        .count(),
+                notes::toString);
+    }
+
     @Test
     void historyStaysUnreadInACrowdAndWhenItIsCompressedAnew() throws IOException {
         write(dir.resolve("app.log.1"), "history\n");
