@@ -252,6 +252,23 @@ public record StreamRecord(
         return lifeOf(Math.max(Math.max(writeMs, readMs), lifeFromMs()), Math.max(writeMs, idleFromMs()), keyGoneMs);
     }
 
+    /** The next revision, which doesn't expire at once: {@code expire_after} begins anew, and a past {@code expire_at} is removed. */
+    public StreamRecord withNewLife(long nowMs) {
+        boolean isOver = settings.get(Setting.EXPIRE_AT) instanceof Long atMs && atMs <= nowMs;
+        if (!isOver && !(settings.get(Setting.EXPIRE_AFTER) instanceof Long)) {
+            return this;
+        }
+        Map<Setting, Object> kept = new EnumMap<>(Setting.class);
+        kept.putAll(settings);
+        if (isOver) {
+            kept.remove(Setting.EXPIRE_AT);
+        }
+        return revised(next -> {
+            next.settings = kept;
+            next.life = lifeAfter(nowMs, 0, keyGoneMs());
+        });
+    }
+
     /** The life without any write or read after a time. */
     public Life lifeUntil(long ms) {
         long lastMs = Math.max(ms, createdMs);

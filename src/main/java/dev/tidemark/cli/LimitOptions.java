@@ -7,7 +7,8 @@ import picocli.CommandLine.Option;
 final class LimitOptions {
     @Option(
             names = "--no-age-limits",
-            description = "Drop archive_max_age and event_max_age, and restore the events that these have removed.")
+            description = "Drop archive_max_age and event_max_age, and restore the events that these have removed."
+                    + " Lifetimes begin anew.")
     private boolean dropsAge;
 
     @Option(
@@ -15,7 +16,9 @@ final class LimitOptions {
             description = "Drop archive_max_bytes, so that the server keeps all restored events.")
     private boolean dropsSize;
 
-    @Option(names = "--prune", description = "Let the streams' limits remove restored events at the first start.")
+    @Option(
+            names = "--prune",
+            description = "Let the streams' limits and lifetimes remove restored events at the first start.")
     private boolean prunes;
 
     LimitChoice choice() {

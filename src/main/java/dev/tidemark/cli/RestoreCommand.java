@@ -8,6 +8,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.server.config.ConfigurationException;
+import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
@@ -25,6 +26,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,6 +53,13 @@ final class RestoreCommand implements Callable<Integer> {
             description = "The new data directory, which must be empty.",
             converter = PathOption.class)
     private Path data = Path.of("");
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "Configuration of the new server, whose streams.defaults count as limits.",
+            converter = PathOption.class)
+    private @Nullable Path config;
 
     @Option(
             names = "--with-deleted",
@@ -84,11 +93,12 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        StreamSettings defaults = defaults();
         long expired;
         try {
             ObjectStore store =
                     UndeletedView.of(StoreUrl.store(backup), withDeleted, System.currentTimeMillis(), terminal::note);
-            OfflineRestore.Outcome outcome = restore(store);
+            OfflineRestore.Outcome outcome = restore(store, defaults);
             if (acceptsLoss) {
                 OfflineRestore.renewLifetimes(data, System.currentTimeMillis());
             }
@@ -132,12 +142,19 @@ final class RestoreCommand implements Callable<Integer> {
         return damaged + missing == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
     }
 
+    private StreamSettings defaults() {
+        try {
+            return ConfigurationLoader.streamDefaults(config, System.getenv());
+        } catch (ConfigurationException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
     /** Writes the data directory, unless limits would remove events that the user hasn't given up. */
-    private OfflineRestore.Outcome restore(ObjectStore store) throws IOException {
+    private OfflineRestore.Outcome restore(ObjectStore store, StreamSettings defaults) throws IOException {
         LimitChoice choice = limits.choice();
         OfflineRestore.mustBeEmpty(data);
-        List<String> expected =
-                BackedUpLimits.warnings(store, choice, StreamSettings.DEFAULT, System.currentTimeMillis());
+        List<String> expected = BackedUpLimits.warnings(store, choice, defaults, System.currentTimeMillis());
         choice.decide(expected, terminal::note);
         boolean isNew = Files.notExists(data);
         OfflineRestore.Outcome outcome = OfflineRestore.run(
@@ -148,7 +165,7 @@ final class RestoreCommand implements Callable<Integer> {
                 terminal::note);
         try {
             // Events take more bytes on disk than in a backup, so a size limit may show its effect only now.
-            choice.decide(OfflineRestore.pruned(data, System.currentTimeMillis()), terminal::note);
+            choice.decide(OfflineRestore.pruned(data, defaults, System.currentTimeMillis()), terminal::note);
         } catch (LimitChoice.Missing e) {
             OfflineRestore.discard(data, isNew);
             throw e;

@@ -52,15 +52,10 @@ public final class OfflineInit {
             throws IOException {
         return copy(cluster, source("DIR", backup), acceptsLoss, true, (source, target, options, scratch) -> {
             ObjectStore chosen = withDeleted(source, deleted, progress);
-            limits.decide(
-                    BackedUpLimits.warnings(
-                            chosen,
-                            limits,
-                            cluster.streamDefaults(),
-                            Clock.system().wallMs()),
-                    progress);
+            long nowMs = Clock.system().wallMs();
+            limits.decide(BackedUpLimits.warnings(chosen, limits, cluster.streamDefaults(), nowMs), progress);
             ClusterRestore restore = new ClusterRestore(chosen, target, options, scratch, progress);
-            restore.changeRecords(limits::apply);
+            restore.changeRecords(record -> limits.apply(record, nowMs));
             return done(restore.run(), options)
                     + "Next: start the nodes of '" + options.cluster()
                     + "' with an empty Redis. Readers get a gap where the backup ends.\n";

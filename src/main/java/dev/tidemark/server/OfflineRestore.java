@@ -13,7 +13,6 @@ import dev.tidemark.archive.data.RestoredLastRun;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.event.Finish;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Generation;
@@ -94,7 +93,7 @@ public final class OfflineRestore {
             Restore restore = new Restore(backup, report, Clock.system(), notes);
             restore.writeLongFilesIn(data);
             if (options.dropsAgeLimits) {
-                restore.dropAgeLimits();
+                restore.dropAgeLimits(Clock.system().wallMs());
             }
             if (options.dropsSizeLimits) {
                 restore.dropSizeLimits();
@@ -150,7 +149,7 @@ public final class OfflineRestore {
             streams.filter(stream -> stream.isDirect
                             && stream.record.adoption() == null
                             && lifetimeMs(stream.record) != Units.NONE
-                            && endedMs(stream, false) == Long.MAX_VALUE)
+                            && RestoredLimits.endedMs(stream.record, stream::lastEvent, false) == Long.MAX_VALUE)
                     .map(StreamOnDisk::record)
                     .forEach(record -> records.update(record.with(record.lifeAfter(nowMs, 0, record.keyGoneMs()))));
             return 0;
@@ -167,30 +166,37 @@ public final class OfflineRestore {
      * have had appends since the backup, so its time begins anew. Blocking I/O.
      */
     public static long expired(Path directory, long nowMs) throws IOException {
-        return count(directory, stream -> {
-            long lifetimeMs = lifetimeMs(stream.record);
-            return (stream.record.settings().get(Setting.EXPIRE_AT) instanceof Long atMs && atMs <= nowMs)
-                    || (lifetimeMs != Units.NONE
-                            && stream.record.lifeFromMs() <= nowMs - lifetimeMs
-                            && endedMs(stream, stream.isLossAccepted) <= nowMs - lifetimeMs);
-        });
+        return count(directory, stream -> stream.hasExpired(nowMs));
     }
 
     /**
-     * Warnings that name the restored streams whose limits remove events at the first start, by their files on disk.
-     * Blocking I/O.
+     * Warnings that name the restored streams whose limits or lifetimes remove events at the first start, by their
+     * files on disk. Blocking I/O.
+     *
+     * @param defaults the settings of the new server for streams without their own
      */
-    public static List<String> pruned(Path directory, long nowMs) throws IOException {
+    public static List<String> pruned(Path directory, StreamSettings defaults, long nowMs) throws IOException {
         List<String> warnings = new ArrayList<>();
         try (DataDirectory data = DataDirectory.open(directory)) {
-            warnings.addAll(RestoredLimits.warnings(data.archive(), nowMs));
+            warnings.addAll(RestoredLimits.warnings(data.archive(), defaults, nowMs));
         }
         NameList young = new NameList();
+        NameList expired = new NameList();
         visit(directory, (records, streams) -> {
-            streams.filter(stream -> stream.isYoung && isOverAge(stream, nowMs))
-                    .forEach(stream -> young.add(stream.record.id().name().toString()));
+            streams.forEach(stream -> {
+                String name = stream.record.id().name().toString();
+                if (!stream.isDirect && stream.hasExpired(nowMs)) {
+                    expired.add(name);
+                } else if (stream.isYoung && isOverAge(stream, defaults, nowMs)) {
+                    young.add(name);
+                }
+            });
             return 0;
         });
+        if (!expired.isEmpty()) {
+            warnings.add("at the first start, a lifetime deletes " + expired
+                    + ". These are streams of the shared queue, which keep their lifetimes with any option");
+        }
         if (!young.isEmpty()) {
             warnings.add("at the first start, an age limit prunes the oldest events of " + young
                     + ". These are young streams, which keep their limits with any option");
@@ -198,8 +204,8 @@ public final class OfflineRestore {
         return warnings;
     }
 
-    private static boolean isOverAge(StreamOnDisk stream, long nowMs) {
-        StreamSettings settings = StreamSettings.DEFAULT.givingWayTo(stream.record.settings());
+    private static boolean isOverAge(StreamOnDisk stream, StreamSettings defaults, long nowMs) {
+        StreamSettings settings = defaults.givingWayTo(stream.record.settings());
         FileRule files = new FileRule(settings.roll(), stream.record.id().generation());
         if (!files.idsTellTime() || (!settings.erasesByAge() && settings.archiveMaxAgeMs() == Units.NONE)) {
             return false;
@@ -224,7 +230,15 @@ public final class OfflineRestore {
             boolean isDirect,
             boolean isYoung,
             boolean isLossAccepted,
-            Supplier<ArchiveReader> archive) {}
+            Supplier<ArchiveReader> archive) {
+        Chunk lastEvent() {
+            return archive.get().readReverse(Position.MAX, Position.ZERO, 1, 1).events();
+        }
+
+        boolean hasExpired(long nowMs) {
+            return RestoredLimits.lifetimeOver(record, this::lastEvent, isLossAccepted, nowMs) != null;
+        }
+    }
 
     private static long count(Path directory, Predicate<StreamOnDisk> counts) throws IOException {
         return visit(directory, (records, streams) -> streams.filter(counts).count());
@@ -261,31 +275,6 @@ public final class OfflineRestore {
                                     () -> Objects.requireNonNull(queue.archive(record.id())))));
             return visitor.applyAsLong(records, streams);
         }
-    }
-
-    /**
-     * The time of a stream's finish, or since when an adopted key is gone; {@link Long#MAX_VALUE} if the stream may
-     * continue.
-     *
-     * @param isWhole true if any last event counts as the end
-     */
-    private static long endedMs(StreamOnDisk stream, boolean isWhole) {
-        StreamRecord record = stream.record;
-        if (record.adoption() != null) {
-            return record.keyGoneMs() == 0 ? Long.MAX_VALUE : record.keyGoneMs();
-        }
-        if (record.id().generation().isAdopted()) {
-            return record.lifeFromMs();
-        }
-        Chunk last = stream.archive
-                .get()
-                .readReverse(Position.MAX, Position.ZERO, 1, 1)
-                .events();
-        if (isWhole) {
-            return last.count() == 0 ? 0 : last.position(last.count() - 1).ms();
-        }
-        Finish finish = last.count() == 0 ? null : Finish.of(last.event(last.count() - 1));
-        return finish == null ? Long.MAX_VALUE : finish.id().ms();
     }
 
     /**

@@ -204,7 +204,14 @@ class FinishIT {
         assertTrue(run.out().contains("\n" + left + " streams: "), run::out);
 
         assertEquals(
-                0, run.command("restore", backup, "--data", dir.resolve("data").toString()), run::err);
+                0,
+                run.command(
+                        "restore",
+                        backup,
+                        "--prune",
+                        "--data",
+                        dir.resolve("data").toString()),
+                run::err);
         assertTrue(run.out().endsWith(" restored; 1 will expire at the first start\n"), run::out);
         try (ServerProcess restored = ServerProcess.start(dir.resolve("data"))) {
             Api api = restored.api();

@@ -58,7 +58,10 @@ class RestoreExpiryIT {
         }
 
         Path data = dir.resolve("new");
-        String said = Command.run(List.of("restore", tier, "--data", data.toString()))
+        Command refused = Command.run(List.of("restore", tier, "--data", data.toString(), "--no-age-limits"));
+        assertEquals(1, refused.exit(), refused::err);
+        assertTrue(refused.err().contains("a lifetime deletes young. "), refused::err);
+        String said = Command.run(List.of("restore", tier, "--data", data.toString(), "--prune"))
                 .succeeded()
                 .text();
         assertTrue(said.endsWith("1 stream and the shared queue restored; 2 will expire at the first start\n"), said);
@@ -106,7 +109,7 @@ class RestoreExpiryIT {
 
     private void assertAcceptedLossExpires(String source, String folder, List<String> expected) throws IOException {
         Path data = dir.resolve(folder);
-        String said = Command.run(List.of("restore", source, "--data", data.toString(), "--accept-loss"))
+        String said = Command.run(List.of("restore", source, "--data", data.toString(), "--accept-loss", "--prune"))
                 .succeeded()
                 .text();
         try (ServerProcess server = ServerProcess.start(data)) {

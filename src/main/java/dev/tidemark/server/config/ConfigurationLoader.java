@@ -59,13 +59,31 @@ public final class ConfigurationLoader {
             Map<String, String> environment,
             Map<ConfigurationKey<?>, String> flags,
             Configuration.Start start) {
+        ConfigurationLoader loader = read(file, environment);
+        flags.forEach((key, text) -> loader.write(key.name(), text, "by a flag"));
+        return loader.build(start);
+    }
+
+    /**
+     * Reads only the settings for streams without their own. Other variables of the environment are ignored.
+     *
+     * @param file YAML file, or null for none
+     * @throws ConfigurationException naming the key, what is wrong and what is allowed
+     */
+    public static StreamSettings streamDefaults(@Nullable Path file, Map<String, String> environment) {
+        Map<String, String> own = new HashMap<>(environment);
+        own.keySet()
+                .removeIf(variable -> !variable.startsWith(ConfigurationKey.ENVIRONMENT_PREFIX + "STREAMS_DEFAULTS_"));
+        return read(file, own).buildStreamDefaults();
+    }
+
+    private static ConfigurationLoader read(@Nullable Path file, Map<String, String> environment) {
         ConfigurationLoader loader = new ConfigurationLoader();
         if (file != null) {
             ConfigurationFile.read(file).forEach((name, text) -> loader.write(name, text, "in " + file));
         }
         loader.writeEnvironment(environment);
-        flags.forEach((key, text) -> loader.write(key.name(), text, "by a flag"));
-        return loader.build(start);
+        return loader;
     }
 
     private void writeEnvironment(Map<String, String> environment) {

@@ -33,8 +33,8 @@ final class AgedEvents {
 
     private AgedEvents() {}
 
-    /** A record without its age limits, for a server that must keep all that the backup has. */
-    static StreamRecord withoutLimits(StreamRecord record) {
+    /** A record without its age limits and with new lifetimes, for a server that must keep all that the backup has. */
+    static StreamRecord withoutLimits(StreamRecord record, long nowMs) {
         if (record.deleted() || record.id().name().isHidden()) {
             return record;
         }
@@ -43,7 +43,9 @@ final class AgedEvents {
         settings.remove(Setting.EVENT_MAX_AGE);
         // Without a value of its own, the stream would follow the new server's default.
         settings.put(Setting.ARCHIVE_MAX_AGE, Units.NONE);
-        return record.withSettings(settings).with(record.erasure().withoutEventAge());
+        return record.withSettings(settings)
+                .with(record.erasure().withoutEventAge())
+                .withNewLife(nowMs);
     }
 
     /** A backup's record with the erasures that a restore must honour, and no others. */

@@ -6,6 +6,7 @@ import dev.tidemark.archive.FileRule;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Setting;
@@ -27,11 +28,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
- * Finds the streams of a backup that exceed their limits, before a restore writes anything. Reads the records, and the
- * first event of each stream with an age limit. Sizes are those of the segments; {@link RestoredLimits} has those on
- * disk. Calls block.
+ * Finds the streams of a backup that exceed their limits or lifetimes, before a restore writes anything. Reads the
+ * records, the first event of each stream with an age limit, and the last one of each that may have expired. Sizes are
+ * those of the segments; {@link RestoredLimits} has those on disk. Calls block.
  */
 public final class BackedUpLimits {
     private static final long CACHE_BYTES = 1 << 20;
@@ -53,7 +55,7 @@ public final class BackedUpLimits {
         Map<Setting, NameList> names = new EnumMap<>(Setting.class);
         ParallelRequests.run(
                 backup,
-                copies(backup, choice).values(),
+                copies(backup, record -> choice.apply(record, nowMs)).values(),
                 stream -> exceeded(stream, defaults, nowMs),
                 found -> found.exceeded.forEach(limit -> names.computeIfAbsent(limit, none -> new NameList())
                         .add(found.stream.name().toString())));
@@ -61,7 +63,8 @@ public final class BackedUpLimits {
     }
 
     /** For each stream of a user, its own copy, followed by those of its members. */
-    private static Map<StreamId, List<Copy>> copies(ObjectStore backup, LimitChoice choice) throws IOException {
+    private static Map<StreamId, List<Copy>> copies(ObjectStore backup, UnaryOperator<StreamRecord> choice)
+            throws IOException {
         int unusedFormat = FormatMark.of(backup);
         Map<StreamId, List<Copy>> copies = new LinkedHashMap<>();
         int membersMax = 0;
@@ -78,8 +81,8 @@ public final class BackedUpLimits {
         return copies;
     }
 
-    private static List<Copy> in(ObjectStore store, LimitChoice choice) throws IOException {
-        return new ChangingInventory(store, choice::apply, state -> {})
+    private static List<Copy> in(ObjectStore store, UnaryOperator<StreamRecord> choice) throws IOException {
+        return new ChangingInventory(store, choice, state -> {})
                 .contents().streams().stream()
                         .filter(stream -> !stream.record().id().name().isHidden())
                         .map(stream -> new Copy(store, stream.record(), stream.segments()))
@@ -92,6 +95,10 @@ public final class BackedUpLimits {
         FileRule files = new FileRule(settings.roll(), record.id().generation());
         long bytes = stream.stream().mapToLong(copy -> copy.segments.bytes()).sum();
         Set<Setting> exceeded = EnumSet.noneOf(Setting.class);
+        Setting lifetime = RestoredLimits.lifetimeOver(record, () -> lastEvent(stream.get(0)), false, nowMs);
+        if (lifetime != null) {
+            exceeded.add(lifetime);
+        }
         for (Copy copy : stream) {
             if (copy.segments.isEmpty() || !files.idsTellTime()) {
                 continue;
@@ -116,15 +123,31 @@ public final class BackedUpLimits {
     private static Position firstEvent(Copy copy) {
         Position erased = copy.record.erasure().through();
         try {
-            SegmentBlocks blocks = new SegmentBlocks(copy.segments, new SegmentCache(copy.store, CACHE_BYTES));
-            Chunk first = new CopiedPages(blocks, copy.record.id().generation(), -1, copy.segments.through())
-                    .read(erased, Position.MAX, 1, 1, null)
-                    .events();
+            Chunk first = pages(copy).read(erased, Position.MAX, 1, 1, null).events();
             return first.count() == 0 ? Position.MAX : first.position(0);
         } catch (ArchiveException unreadable) {
             // The restore reports the damage. The name of the first segment still has an event.
             Position known = copy.segments.first().range().through();
             return known.isAfter(erased) ? known : Position.MAX;
         }
+    }
+
+    /** The last event; an empty chunk if there is none, or if it is damaged, which gives the stream a gap at its end. */
+    private static Chunk lastEvent(Copy copy) {
+        Chunk none = new ChunkBuilder(copy.record.id().generation(), 0).view();
+        try {
+            return copy.segments.isEmpty()
+                    ? none
+                    : pages(copy)
+                            .readReverse(copy.segments.through().next(), Position.ZERO, 1, 1, null)
+                            .events();
+        } catch (ArchiveException unreadable) {
+            return none;
+        }
+    }
+
+    private static CopiedPages pages(Copy copy) {
+        SegmentBlocks blocks = new SegmentBlocks(copy.segments, new SegmentCache(copy.store, CACHE_BYTES));
+        return new CopiedPages(blocks, copy.record.id().generation(), -1, copy.segments.through());
     }
 }

@@ -9,7 +9,8 @@ import java.util.function.Consumer;
  * The user's choice for the streams of a backup that exceed their limits: to keep their events, or to let the new
  * server prune them.
  *
- * @param dropsAge true if all streams lose their age limits, and get back the events that these have erased
+ * @param dropsAge true if all streams lose their age limits, and get back the events that these have erased.
+ *     Their lifetimes begin anew
  * @param dropsSize true if all streams lose {@code archive_max_bytes}
  * @param prunes true if the limits that stay may remove events
  */
@@ -25,8 +26,8 @@ public record LimitChoice(boolean dropsAge, boolean dropsSize, boolean prunes) {
     }
 
     /** A record with the limits that stay. */
-    public StreamRecord apply(StreamRecord record) {
-        StreamRecord aged = dropsAge ? AgedEvents.withoutLimits(record) : record;
+    public StreamRecord apply(StreamRecord record, long nowMs) {
+        StreamRecord aged = dropsAge ? AgedEvents.withoutLimits(record, nowMs) : record;
         return dropsSize ? RestoredLimits.withoutSizeLimit(aged) : aged;
     }
 

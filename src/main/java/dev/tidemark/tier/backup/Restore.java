@@ -198,10 +198,10 @@ public final class Restore {
         inventory = new Inventory(store, this::moved);
     }
 
-    /** Makes the restore drop the streams' age limits, and bring back the events that {@code event_max_age} has erased. */
-    public void dropAgeLimits() {
+    /** Makes the restore drop the streams' age limits, renew their lifetimes, and bring back the events that {@code event_max_age} has erased. */
+    public void dropAgeLimits(long nowMs) {
         UnaryOperator<StreamRecord> others = limits;
-        limits = record -> AgedEvents.withoutLimits(others.apply(record));
+        limits = record -> AgedEvents.withoutLimits(others.apply(record), nowMs);
     }
 
     /** Makes the restore drop each stream's {@code archive_max_bytes}. */

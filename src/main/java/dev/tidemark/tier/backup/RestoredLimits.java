@@ -4,7 +4,9 @@ import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.FileRule;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Finish;
 import dev.tidemark.event.RetentionRules;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
@@ -16,6 +18,8 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A backup keeps the events that retention has removed since, so a restored stream may exceed its limits. Calls block. */
 public final class RestoredLimits {
@@ -34,15 +38,19 @@ public final class RestoredLimits {
     }
 
     /**
-     * Warnings that name the restored streams whose own limits remove files at the first start.
+     * Warnings that name the restored streams whose limits remove files at the first start.
      *
      * @param root the directory of the restored archives
+     * @param defaults the settings of the new server for streams without their own
      */
-    public static List<String> warnings(Path root, long nowMs) throws IOException {
+    public static List<String> warnings(Path root, StreamSettings defaults, long nowMs) throws IOException {
         Map<Setting, NameList> names = new EnumMap<>(Setting.class);
         try (Archive archives = new Archive(root, Restore.LIMITS)) {
             for (StreamRecord record : new StreamRecords(root).listReadOnly().streams()) {
-                RetentionRules rules = RetentionRules.of(StreamSettings.DEFAULT.givingWayTo(record.settings()), nowMs);
+                RetentionRules rules = RetentionRules.of(
+                        (record.id().name().isHidden() ? StreamSettings.DEFAULT : defaults)
+                                .givingWayTo(record.settings()),
+                        nowMs);
                 if (!rules.olderThan().equals(Position.ZERO)) {
                     addIfPruned(
                             names,
@@ -89,6 +97,47 @@ public final class RestoredLimits {
         return limits;
     }
 
+    /**
+     * The lifetime by which a server deletes a restored stream at its start; null if none does.
+     *
+     * @param last reads the stream's last event, if it has any
+     * @param isWhole true if no gap follows that event. Otherwise only a finish counts as the end, because the stream
+     *     may have had appends since the backup
+     */
+    public static @Nullable Setting lifetimeOver(
+            StreamRecord record, Supplier<Chunk> last, boolean isWhole, long nowMs) {
+        if (record.settings().get(Setting.EXPIRE_AT) instanceof Long atMs && atMs <= nowMs) {
+            return Setting.EXPIRE_AT;
+        }
+        return record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
+                        && lifetimeMs != Units.NONE
+                        && record.lifeFromMs() <= nowMs - lifetimeMs
+                        && endedMs(record, last, isWhole) <= nowMs - lifetimeMs
+                ? Setting.EXPIRE_AFTER
+                : null;
+    }
+
+    /**
+     * The time of a stream's finish, or since when an adopted key is gone; {@link Long#MAX_VALUE} if the stream may
+     * continue.
+     *
+     * @param isWhole true if any last event counts as the end
+     */
+    public static long endedMs(StreamRecord record, Supplier<Chunk> lastEvent, boolean isWhole) {
+        if (record.adoption() != null) {
+            return record.keyGoneMs() == 0 ? Long.MAX_VALUE : record.keyGoneMs();
+        }
+        if (record.id().generation().isAdopted()) {
+            return record.lifeFromMs();
+        }
+        Chunk last = lastEvent.get();
+        if (isWhole) {
+            return last.count() == 0 ? 0 : last.position(last.count() - 1).ms();
+        }
+        Finish finish = last.count() == 0 ? null : Finish.of(last.event(last.count() - 1));
+        return finish == null ? Long.MAX_VALUE : finish.id().ms();
+    }
+
     static List<String> warnings(Map<Setting, NameList> names) {
         return names.entrySet().stream()
                 .map(limit -> warning(limit.getKey(), limit.getValue()))
@@ -96,8 +145,9 @@ public final class RestoredLimits {
     }
 
     private static String warning(Setting limit, NameList names) {
+        boolean deletes = limit == Setting.EXPIRE_AT || limit == Setting.EXPIRE_AFTER;
         String option = limit == Setting.ARCHIVE_MAX_BYTES ? "--no-size-limits" : "--no-age-limits";
-        return "at the first start, " + limit.key() + " prunes the oldest events of " + names
+        return "at the first start, " + limit.key() + (deletes ? " deletes " : " prunes the oldest events of ") + names
                 + ". To keep them, restore with " + option;
     }
 }

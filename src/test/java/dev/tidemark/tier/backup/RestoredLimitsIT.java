@@ -11,12 +11,16 @@ import dev.tidemark.event.settings.Units;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.TierContents;
 import java.io.IOException;
+import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -90,15 +94,65 @@ class RestoredLimitsIT {
     }
 
     @Test
+    void aLifetimeThatIsOverNeedsTheChoiceToo(@TempDir Path in) throws IOException {
+        CopyScene ended = new CopyScene(in);
+        try (ServerProcess server = ended.start("TEST_CLOCK_OFFSET", "-2d")) {
+            Api api = server.api();
+            for (String stream : List.of("dated", "finished", "open", "lasting")) {
+                assertEquals(201, api.append(stream, List.of("1")).status());
+            }
+            api.put("dated", "{\"expire_at\":\"" + Instant.now().minus(Duration.ofDays(1)) + "\"}");
+            List.of("finished", "open").forEach(stream -> api.put(stream, "{\"expire_after\":\"1h\"}"));
+            api.put("lasting", "{\"expire_after\":\"3d\"}");
+            for (String stream : List.of("finished", "lasting")) {
+                Api.Answer finish = api.send(api.request(Api.stream(stream) + "/events?finish=done")
+                        .POST(HttpRequest.BodyPublishers.noBody()));
+                assertEquals(201, finish.status(), finish::text);
+            }
+            ended.backUp(server).succeeded();
+        }
+        for (Command refused : List.of(ended.restore(ended.backup()), restoreCluster(ended, in.resolve("tier2")))) {
+            assertFails(refused, "expire_at deletes dated. To keep");
+            assertFails(refused, "expire_after deletes finished. To keep");
+        }
+        assertFalse(Files.exists(ended.restored()));
+        restoreCluster(ended, in.resolve("tier2"), "--no-age-limits").succeeded();
+        assertTrue(ended.restore(ended.backup(), "--prune").succeeded().text().contains("2 will expire"));
+
+        ended.restore(ended.backup(), "--no-age-limits").succeeded();
+        try (ServerProcess server = ServerProcess.start(ended.restored())) {
+            for (String stream : List.of("dated", "finished", "open", "lasting")) {
+                assertEquals(200, server.api().get(Api.stream(stream) + "/tail").status(), stream);
+            }
+        }
+    }
+
+    @Test
+    void theDefaultsOfTheNewServerCountAsLimits(@TempDir Path in) throws IOException {
+        String config = Files.writeString(in.resolve("new.yaml"), "streams: {defaults: {archive_max_age: 30d}}")
+                .toString();
+        // The streams with the other limits follow that default.
+        Command refused = scene.restore(scene.backup(), "--no-size-limits", "--config", config);
+        assertFails(refused, "--prune");
+        assertTrue(
+                refused.err().matches("(?s).*archive_max_age prunes the oldest events of [^.]*large.*"), refused::err);
+        scene.restore(scene.backup(), KEEP[0], KEEP[1], "--config", config).succeeded();
+    }
+
+    @Test
     void soDoesTheRestoreOfACluster(@TempDir Path in) throws IOException {
-        Command refused = restoreCluster(in.resolve("kept"));
+        Command refused = restoreCluster(scene, in.resolve("kept"));
         assertFails(refused, "--prune");
         assertNamesAll(refused.err());
         assertEquals(List.of(), CopyScene.files(in, ".json"));
 
-        assertNamesAll(
-                restoreCluster(in.resolve("pruned"), "--prune").succeeded().err());
-        assertFalse(restoreCluster(in.resolve("kept"), KEEP).succeeded().err().contains("prunes"));
+        assertNamesAll(restoreCluster(scene, in.resolve("pruned"), "--prune")
+                .succeeded()
+                .err());
+        assertFalse(restoreCluster(scene, in.resolve("kept"), KEEP)
+                .succeeded()
+                .err()
+                .contains("prunes"));
         List<TierContents.StoredStream> streams =
                 TierContents.of(new DirectoryStore(in.resolve("kept/shard-0"))).streams();
         assertEquals(4, streams.size());
@@ -110,7 +164,7 @@ class RestoredLimitsIT {
         }
     }
 
-    private static Command restoreCluster(Path tier, String... options) throws IOException {
+    private static Command restoreCluster(CopyScene from, Path tier, String... options) throws IOException {
         Path configuration =
                 Files.writeString(tier.resolveSibling("node.yaml"), """
                 redis: {url: 'redis://127.0.0.1:1', replicas: 0}
@@ -118,8 +172,7 @@ class RestoredLimitsIT {
                 cluster: {name: restored, shards: 1, secret: the-secret-of-the-restored-cluster, listen: '127.0.0.1:%d'}
                 """.formatted(tier.toUri(), TestJvms.freePort()));
         return Command.run(Stream.concat(
-                        Stream.of(
-                                "cluster", "restore", scene.backup().toString(), "--config", configuration.toString()),
+                        Stream.of("cluster", "restore", from.backup().toString(), "--config", configuration.toString()),
                         Stream.of(options))
                 .toList());
     }

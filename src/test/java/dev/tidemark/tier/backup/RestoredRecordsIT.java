@@ -20,6 +20,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.Seed;
@@ -177,7 +178,7 @@ class RestoredRecordsIT {
             Restore restore = restore();
             BitSet hidden = history.requested;
             if (round % 2 == 0) {
-                restore.dropAgeLimits();
+                restore.dropAgeLimits(System.currentTimeMillis());
             } else {
                 hidden.or(history.tooOld);
             }
@@ -208,7 +209,7 @@ class RestoredRecordsIT {
                 Setting.ARCHIVE_MAX_AGE, ageMs, Setting.EVENT_MAX_AGE, 9 * ageMs, Setting.ARCHIVE_MAX_BYTES, 1L)));
         Restore restore = restore();
         if (dropsAge) {
-            restore.dropAgeLimits();
+            restore.dropAgeLimits(System.currentTimeMillis());
         }
         if (dropsSize) {
             restore.dropSizeLimits();
@@ -220,7 +221,9 @@ class RestoredRecordsIT {
         assertEquals(!dropsAge, settings.containsKey(Setting.EVENT_MAX_AGE));
         assertEquals(dropsSize ? Units.NONE : 1L, settings.get(Setting.ARCHIVE_MAX_BYTES));
         String warnings = String.join(
-                "\n", RestoredLimits.warnings(dir.resolve("new"), ids.get(39).ms() + 1));
+                "\n",
+                RestoredLimits.warnings(
+                        dir.resolve("new"), StreamSettings.DEFAULT, ids.get(39).ms() + 1));
         assertEquals(!dropsAge, warnings.contains("(20 events). To keep them, restore with --no-age-limits"), warnings);
         assertEquals(
                 !dropsSize, warnings.contains("(30 events). To keep them, restore with --no-size-limits"), warnings);
