@@ -102,8 +102,10 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
      * checking the tier.
      */
     public boolean hasMovedFrom(String run) {
-        // Index 0 is the present run. Only the later entries are runs that were left.
-        return !run.isEmpty() && runs.indexOf(digest(run)) > 0;
+        // Index 0 is the present run. Only the later entries of other processes are runs that were left.
+        return !run.isEmpty()
+                && runs.indexOf(digest(run)) > 0
+                && !process(runs.get(0)).equals(process(digest(run)));
     }
 
     /**
@@ -131,8 +133,8 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
         // The earlier runs follow the present one in the list, as runs that were left. Leave out those of the same
         // Redis process. A run's text has two parts: the process's id, and the id of the primary that it has replaced,
         // if any. Redis forgets the second part an hour after its promotion, so the same process can report an earlier
-        // text again. That must not look like a return to a run that was left. The text of the promotion never returns,
-        // and stays as the record of that failover.
+        // text again. That must not look like a return to a run that was left. Only the text of a promotion stays,
+        // as the record of that failover.
         Stream<String> left = runs.stream()
                 .filter(other ->
                         !process(other).equals(process(present)) || (isPromoted(other) && !isPromoted(present)));

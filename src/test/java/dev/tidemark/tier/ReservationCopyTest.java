@@ -90,6 +90,7 @@ class ReservationCopyTest {
         assertTrue(later.hasFailedOverSince("", "empty" + none));
         assertFalse(later.hasFailedOverSince("r" + none, "restarted" + none));
         assertFalse(later.hasMovedFrom("r" + none));
+        assertFalse(later.hasMovedFrom("r-p"));
         assertFalse(after("p" + none, "q" + none).hasFailedOverSince("", "empty" + none));
     }
 
