@@ -1,6 +1,7 @@
 package dev.tidemark.catalog;
 
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -35,6 +36,8 @@ import org.slf4j.LoggerFactory;
  * writes of one record never overlap. Any thread; refusals are {@link Problem}s.
  */
 public final class Catalog {
+    private static final long IDS_AHEAD_MS_MAX = 60_000;
+
     private static final Logger LOG = LoggerFactory.getLogger(Catalog.class);
 
     private final RecordStore store;
@@ -139,10 +142,22 @@ public final class Catalog {
         }
         StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
         Map<Setting, Object> chosen = rules.ofNew(id, wanted, byName);
-        StreamRecord record = StreamRecord.ofNew(id, chosen, clock.wallMs(), adoption, membership, lastLoss);
         // An adopted key keeps its entries when its stream is deleted.
         boolean replaces = adoption == null && deletions.has(name);
+        long createdMs = replaces ? afterDeleted(name) : clock.wallMs();
+        StreamRecord record = StreamRecord.ofNew(id, chosen, createdMs, adoption, membership, lastLoss);
         return new CatalogEntry(replaces ? record.replacing() : record, rules.checked(id, chosen));
+    }
+
+    /**
+     * The time of a creation that follows a deleted stream's ids, which are some seconds ahead of the clock after a kill.
+     * Ids of a wrong clock don't count, because the new stream's lifetime would begin only then.
+     */
+    private long afterDeleted(StreamName name) {
+        long nowMs = clock.wallMs();
+        Cursor end = deletions.endOf(name);
+        long endMs = end == null ? nowMs : end.position().ms();
+        return endMs > nowMs && endMs - nowMs <= IDS_AHEAD_MS_MAX ? endMs : nowMs;
     }
 
     public Future<Void> create(CatalogEntry draft) {

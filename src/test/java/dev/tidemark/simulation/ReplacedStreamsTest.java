@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -26,6 +27,19 @@ class ReplacedStreamsTest {
             s.create("fresh", Map.of());
             assertTrue(unread.isBefore(s.kept(name).record().replacedThrough()));
             assertEquals(Position.ZERO, s.kept("fresh").record().replacedThrough());
+        });
+    }
+
+    @Test
+    void idsThatWereAheadOfTheClockBelongToTheDeletedStream() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+            s.append("s", "one");
+            s.world.time.stepClock(-3_000);
+            Position unread = s.append("s", "unread");
+            s.delete("s");
+
+            s.create("s", Map.of());
+            assertTrue(unread.isBefore(s.kept("s").record().replacedThrough()));
         });
     }
 }
