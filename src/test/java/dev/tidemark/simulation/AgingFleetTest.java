@@ -47,7 +47,8 @@ class AgingFleetTest {
                                 world.oneOf(List.of("1KiB", "1KiB", "auto", "none")),
                                 world.oneOf(Plan.FILE_BYTES),
                                 kind != SERVER && world.oneIn(2) ? "tier.local_max_age=2d" : "");
-        play(world, kind, settings, scene -> new AgingFleet(scene).run(25));
+        // The fleet's days pass in jumps of the clock, some of which would make retention wait for a day.
+        play(world, kind, "retention_max_pause=none " + settings, scene -> new AgingFleet(scene).run(25));
     }
 
     /** In this seed, a stream closes between its opening and its audit. */
