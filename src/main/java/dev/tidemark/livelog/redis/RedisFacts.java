@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param version of Redis, such as {@code 6.2.11}; other products name one that they are compatible with
  * @param runId changes with every start of Redis
  * @param aof true if Redis keeps an append-only file
- * @param appendfsync {@code always}, {@code everysec}, {@code no}; {@code unknown} if Redis doesn't report it
+ * @param appendfsync {@code always}, {@code everysec}, {@code no}, or a text for a suspended one; {@code unknown} if Redis doesn't report it
  * @param policy the {@code maxmemory-policy}; {@code unknown} if Redis doesn't report it
  * @param maxmemory bytes; 0 for no limit
  * @param usedMemory bytes that count against the limit
@@ -46,6 +46,9 @@ public record RedisFacts(
     /** A longer {@code cluster-node-timeout} gets a warning. */
     private static final long NODE_TIMEOUT_MS_MAX = 2_000;
 
+    /** Stands for any {@code appendfsync} that rewrites of the file suspend. It is as weak as {@code no}. */
+    private static final String PAUSED = "suspended by no-appendfsync-on-rewrite";
+
     /** The values of {@code appendfsync}, from the safest to the weakest. */
     private static final List<String> FSYNCS = List.of("always", "everysec", "no");
 
@@ -64,7 +67,10 @@ public record RedisFacts(
     /** Asks a Redis for its facts. */
     static Future<RedisFacts> ask(RedisLink link) {
         Future<String> info = link.sendIfAllowed(Request.cmd(Command.INFO)).map(RedisFacts::text);
-        Future<String> fsync = setting(link, "appendfsync");
+        Future<String> named = setting(link, "appendfsync");
+        Future<String> pauses = setting(link, "no-appendfsync-on-rewrite");
+        Future<String> fsync = Future.all(named, pauses)
+                .map(both -> pauses.result().equals("yes") && !named.result().equals("no") ? PAUSED : named.result());
         return info.compose(sections ->
                         sections.isEmpty() ? askWithoutInfo(link, fsync) : fsync.map(value -> of(sections, value)))
                 .compose(facts ->
@@ -226,15 +232,17 @@ public record RedisFacts(
                     "Redis's appendonly is no, so that its restart loses events that aren't folded yet; allowed is yes;"
                             + " where that can't be had, as with some managed services, set redis.allow_volatile to take the loss");
         }
-        String fsync = appendfsync.equals(UNKNOWN) ? "everysec" : appendfsync;
+        String fsync = appendfsync.equals(UNKNOWN) ? "everysec" : appendfsync.equals(PAUSED) ? "no" : appendfsync;
         if (aof
                 && FSYNCS.indexOf(fsync) > FSYNCS.indexOf(settings.safety().fsync())
                 && !settings.safety().allowVolatile()) {
             reasons.add((appendfsync.equals(UNKNOWN)
                             ? "Redis doesn't allow CONFIG GET, so its appendfsync may lose acknowledged events; allow that (+config|get)"
-                            : "Redis's appendfsync is " + fsync
-                                    + ", which loses acknowledged events in a power loss; set it to "
-                                    + settings.safety().fsync())
+                            : "Redis's appendfsync is " + appendfsync
+                                    + ", which loses acknowledged events in a power loss; set "
+                                    + (appendfsync.equals(PAUSED)
+                                            ? "that to no"
+                                            : "it to " + settings.safety().fsync()))
                     + ", or set redis.fsync to " + fsync + " to take the loss");
         }
         return reasons.isEmpty() ? null : String.join(". ", reasons);

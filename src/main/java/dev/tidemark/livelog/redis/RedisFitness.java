@@ -1,6 +1,7 @@
 package dev.tidemark.livelog.redis;
 
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Future;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
@@ -9,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Refuses a Redis that could lose acknowledged events in a way that the settings don't accept. Writes nothing. */
 final class RedisFitness {
+    private static final long CHECK_MS = 5_000;
+
     private RedisFitness() {}
 
     /**
@@ -28,16 +31,35 @@ final class RedisFitness {
     }
 
     /**
-     * Checks a running server's new connection for appends. A restart or failover may have brought other settings. The
-     * failure is retryable, so appends continue once these are corrected.
+     * Checks a running server's new connection for appends, and then every few seconds until it ends. A restart, a
+     * failover or {@code CONFIG SET} may bring other settings. The failure is retryable, so appends continue once these
+     * are corrected.
      */
-    static Future<?> checkAgain(RedisLink link, RedisSettings settings) {
+    static Future<?> watch(RedisLink link, RedisSettings settings) {
         return checkPersistence(link, settings)
+                .onSuccess(fit -> checkLater(link, settings))
                 .recover(failure -> Future.failedFuture(
-                        failure instanceof LiveLogException unfit && unfit.kind() == LiveLogException.Kind.REFUSED
+                        isRefusal(failure)
                                 ? new LiveLogException(
-                                        LiveLogException.Kind.NOT_NOW, String.valueOf(unfit.getMessage()))
+                                        LiveLogException.Kind.NOT_NOW, String.valueOf(failure.getMessage()))
                                 : failure));
+    }
+
+    private static void checkLater(RedisLink link, RedisSettings settings) {
+        VertxContexts.setTimer(
+                link.context(),
+                CHECK_MS,
+                timer -> checkPersistence(link, settings).onComplete(checked -> {
+                    if (checked.failed() && isRefusal(checked.cause())) {
+                        link.lost(String.valueOf(checked.cause().getMessage()));
+                    } else if (link.isOpen()) {
+                        checkLater(link, settings);
+                    }
+                }));
+    }
+
+    private static boolean isRefusal(Throwable failure) {
+        return failure instanceof LiveLogException unfit && unfit.kind() == LiveLogException.Kind.REFUSED;
     }
 
     private static Future<RedisFacts> checkPersistence(RedisLink link, RedisSettings settings) {

@@ -244,7 +244,7 @@ public final class RedisLiveLog implements LiveLog {
         return connect(
                 settings.commandMs(),
                 onClosed,
-                link -> RedisFitness.checkAgain(link, settings)
+                link -> RedisFitness.watch(link, settings)
                         .compose(fit -> link.send(Scripts.load(PackQueue.SCRIPT)))
                         .compose(loaded -> link.send(Scripts.load(Scripts.APPEND)))
                         .map(sha1 ->

@@ -91,8 +91,12 @@ class RedisSettingsIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"appendfsync, everysec, always", "maxmemory-policy, allkeys-lru, noeviction"})
-    void appendsWaitWhileRedisHasComeBackWithAnUnsafeSetting(String setting, String unsafe, String safe) {
+    @CsvSource({
+        "appendfsync, everysec, always, true",
+        "maxmemory-policy, allkeys-lru, noeviction, false",
+        "no-appendfsync-on-rewrite, yes, no, true"
+    })
+    void appendsAreRefusedWhileRedisHasAnUnsafeSetting(String setting, String unsafe, String safe, boolean reconnects) {
         try (RedisProcess redis = RedisProcess.start();
                 ServerProcess server =
                         ServerProcess.start(dir, Map.of(), "--redis", "redis://127.0.0.1:" + redis.port())) {
@@ -100,11 +104,13 @@ class RedisSettingsIT {
             assertEquals(201, api.append("flights", List.of("1")).status());
 
             redis.ask("CONFIG", "SET", setting, unsafe);
-            redis.ask("CLIENT", "KILL", "TYPE", "normal");
-            Waiting.await().until(() -> api.get("/health/ready").text().contains(unsafe));
+            if (reconnects) {
+                redis.ask("CLIENT", "KILL", "TYPE", "normal");
+            }
+            Waiting.await().until(() -> api.get("/health/ready").text().contains(setting));
             Api.Answer refused = api.append("flights", List.of("2"));
             assertEquals(503, refused.status(), refused::text);
-            assertTrue(refused.text().contains(unsafe), refused::text);
+            assertTrue(refused.text().contains(setting), refused::text);
 
             redis.ask("CONFIG", "SET", setting, safe);
             Waiting.await().until(() -> api.append("flights", List.of("3")).status() == 201);
