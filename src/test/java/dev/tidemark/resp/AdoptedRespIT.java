@@ -179,7 +179,9 @@ class AdoptedRespIT {
 
     /** Reads up to a gap, into it, and behind it. */
     private static void assertGap(RespSocket reader, int before, int missing) throws IOException {
-        String known = reader.ask("XRANGE", "runs", "-", "+");
+        String cut = reader.ask("XRANGE", "runs", "-", "+");
+        assertTrue(cut.startsWith("-GAP ") && cut.endsWith(" COUNT " + before + "\r\n"), cut);
+        String known = reader.ask("XRANGE", "runs", "-", "+", "COUNT", "" + before);
         assertTrue(known.startsWith("*" + before + "\r\n"), known);
         String last = Pattern.compile("\\d+-\\d+")
                 .matcher(known)

@@ -154,7 +154,9 @@ final class RandomSequence {
     private void compare(List<String> words, String expected, String actual) throws IOException {
         redisCounts &= !words.contains("LASTID") && !words.contains("ENTRIESREAD");
         hasDeleted |= words.get(0).equals("DEL");
-        if (hasDeleted && actual.contains("-GAP ") && List.of("XREAD", "EXEC").contains(words.get(0))) {
+        if (hasDeleted
+                && actual.contains("-GAP ")
+                && List.of("XREAD", "XRANGE", "EXEC").contains(words.get(0))) {
             // Redis lets a reader of a deleted stream pass into the next one unaware.
             return;
         }

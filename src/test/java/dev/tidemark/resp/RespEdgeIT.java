@@ -51,6 +51,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The port over a stream of 10 entries that lacks the fourth to the sixth. */
@@ -186,12 +187,11 @@ class RespEdgeIT {
     @Test
     void anAnswerEndsBeforeAGapAndTheNextReadIsToldWhereToGoOn() throws Exception {
         try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
-            assertEquals(List.of(1, 2, 3), numbers(client.ask("XRANGE", "orders", "-", "+")));
+            assertEquals(List.of(1, 2, 3), numbers(client.line("XREAD STREAMS orders 0")));
             String gap = "-GAP 3 entries are missing behind " + id(3) + "; go on after " + id(6) + "\r\n";
             assertEquals(gap, client.ask("XRANGE", "orders", "(" + id(3), "+"));
             assertEquals(gap, client.ask("XREAD", "BLOCK", "0", "STREAMS", "orders", id(3)));
             assertEquals(List.of(7, 8, 9, 10), numbers(client.ask("XREAD", "STREAMS", "orders", id(6))));
-            assertEquals(List.of(10, 9, 8, 7), numbers(client.ask("XREVRANGE", "orders", "+", "-")));
             assertEquals(
                     "-GAP 3 entries are missing up to " + id(6) + "; go on at " + id(3) + "\r\n",
                     client.ask("XREVRANGE", "orders", "(" + id(7), "-"));
@@ -201,11 +201,27 @@ class RespEdgeIT {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"XRANGE orders - +, 3", "XREVRANGE orders + -, 4"})
+    void aRangeThatAGapWouldCutShortFails(String range, int before) throws Exception {
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
+            String gap =
+                    "-GAP 3 entries are missing in this range; first read up to the gap with COUNT " + before + "\r\n";
+            assertEquals(gap, client.line(range));
+            assertEquals(gap, client.line(range + " COUNT " + (before + 1)));
+            assertEquals(
+                    before == 3 ? List.of(1, 2, 3) : List.of(10, 9, 8, 7),
+                    numbers(client.line(range + " COUNT " + before)));
+            assertEquals(List.of(1, 2, 3), numbers(client.line("XRANGE orders - " + id(3))));
+        }
+    }
+
     @Test
     void theEventsOfOtherMembersWithinAGapComeBeforeItsError() throws Exception {
         hasOtherMembers = true;
         try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
-            assertEquals(List.of(4, 5), numbers(client.ask("XRANGE", "orders", "(" + id(3), "+")));
+            assertTrue(client.ask("XRANGE", "orders", "(" + id(3), "+").endsWith("with COUNT 2\r\n"));
+            assertEquals(List.of(4, 5), numbers(client.ask("XRANGE", "orders", "(" + id(3), "+", "COUNT", "2")));
             assertEquals(
                     "-GAP entries are missing behind " + id(5) + "; go on after " + id(6) + "\r\n",
                     client.ask("XRANGE", "orders", "(" + id(5), "+"));
@@ -237,7 +253,8 @@ class RespEdgeIT {
                 assertEquals(
                         read.startsWith("XREAD") ? List.of(7, 8, 9, 10) : List.of(3, 2, 1), numbers(client.line(read)));
             }
-            assertEquals(List.of(1, 2, 3), numbers(client.line("XRANGE orders - +")));
+            assertTrue(client.line("XRANGE orders - +").startsWith("-GAP"));
+            assertEquals(List.of(1, 2, 3, 7, 8, 9, 10), numbers(client.line("XRANGE orders - +")));
         }
     }
 

@@ -283,6 +283,7 @@ class RespErasedIT {
         assertEquals(fresh, ids(client.line("XREAD STREAMS " + stream + " " + resumed)));
         assertEquals(fresh, ids(client.line("XREAD STREAMS " + stream + " 0")));
         assertEquals(fresh, ids(client.line("XRANGE " + stream + " " + first + " +")));
+        assertEquals(gap, client.line("XRANGE " + stream + " (" + first + " +"));
         return read;
     }
 

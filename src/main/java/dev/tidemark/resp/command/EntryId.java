@@ -98,7 +98,8 @@ public record EntryId(long ms, long seq) {
         return ms < 0 || digits == 0 ? null : new EntryId(ms, number);
     }
 
-    private static boolean isExclusive(byte[] word) {
+    /** True if a bound of a range excludes its id. */
+    public static boolean isExclusive(byte[] word) {
         return word.length > 1 && word[0] == '(';
     }
 

@@ -114,7 +114,7 @@ final class EntryRange {
             take(events);
             reply.countRetained(budget.bytes + (ends ? 0 : scan.keptBytes()));
             if (ends && page.complete() && gap != null && count == 0) {
-                throw new GapErrors.AtGap(name, range, gap);
+                throw new GapErrors.AtGap(name, range, gap, 0);
             }
             if (count > rules.entriesMax && range.limit() == Long.MAX_VALUE) {
                 throw ErrorReply.error("there are more than " + rules.entriesMax
@@ -164,6 +164,13 @@ final class EntryRange {
 
     // ---- gaps
 
+    /** Fails a counted range that a gap has cut short, for a command whose short reply means that the range has no more. */
+    Future<EntryRange> unlessCut() {
+        return gap == null || count == range.limit()
+                ? Future.succeededFuture(this)
+                : Future.failedFuture(new GapErrors.AtGap(name, range, gap, count));
+    }
+
     /**
      * Fails a counted, ascending range whose reader comes from a deleted stream of the same name: its id is older than
      * the stream, and than all its events. Redis's ids don't name their stream, as cursors do.
@@ -189,7 +196,7 @@ final class EntryRange {
                                         new PositionRange(Position.ZERO, after, 1, true))
                                 .counted()
                                 .compose(earlier -> earlier.isEmpty()
-                                        ? Future.failedFuture(new GapErrors.AtGap(name, range, reset))
+                                        ? Future.failedFuture(new GapErrors.AtGap(name, range, reset, 0))
                                         : Future.succeededFuture(this)));
     }
 

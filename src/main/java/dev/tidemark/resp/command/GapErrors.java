@@ -18,16 +18,18 @@ public final class GapErrors {
 
     private GapErrors() {}
 
-    /** The failure of a range that begins with a gap. The gap counts as reported only if the command ends with this failure. */
+    /** The failure of a range that has a gap. The gap counts as reported only if the command ends with this failure. */
     static final class AtGap extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private final StreamName stream;
         private final PositionRange range;
         private final Gap gap;
+        private final long entriesBefore;
 
-        AtGap(StreamName stream, PositionRange range, Gap gap) {
+        AtGap(StreamName stream, PositionRange range, Gap gap, long entriesBefore) {
             super(null, null, false, false);
+            this.entriesBefore = entriesBefore;
             this.stream = stream;
             this.range = range;
             this.gap = gap;
@@ -35,6 +37,10 @@ public final class GapErrors {
 
         private String text() {
             String missing = missing(gap);
+            if (entriesBefore > 0) {
+                // Names no id, because a client that continued there would skip those entries.
+                return missing + " in this range; first read up to the gap with COUNT " + entriesBefore;
+            }
             return range.descending()
                     ? missing + " up to " + gap.to() + "; go on at " + gap.from()
                     : missing + " behind " + gap.from() + "; go on after " + gap.to();

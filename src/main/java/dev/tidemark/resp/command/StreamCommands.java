@@ -66,8 +66,13 @@ final class StreamCommands {
             });
         }
         PositionRange range = new PositionRange(start.before(), end.position(), count, reverse);
+        // An excluded start is the last id of an earlier page. Any other may be a time.
+        boolean continues = !reverse && EntryId.isExclusive(request.word(2));
         return new EntryRange(reply, ports.rules(), new EntryRange.PageBudget(), name, range)
                 .counted()
+                .compose(counted ->
+                        continues ? counted.unlessReplaced(ports.keyspace()) : Future.succeededFuture(counted))
+                .compose(EntryRange::unlessCut)
                 .compose(EntryRange::write, failure -> GapErrors.ofRange(reply, ports, failure));
     }
 
