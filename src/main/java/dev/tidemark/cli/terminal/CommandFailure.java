@@ -120,7 +120,9 @@ public final class CommandFailure extends RuntimeException {
                                         "",
                                         lines.replaceAll("[\\[\\]\\s]", "").replace(",", ", "),
                                         lineOf))
-                + (earliest == null ? "" : "; the earliest is " + earliest)
+                + (earliest == null || (detail != null && detail.contains(earliest))
+                        ? ""
+                        : "; the earliest is " + earliest)
                 + (detail != null && detail.startsWith("a token is needed")
                         ? "; this command takes it from --token or TIDEMARK_TOKEN"
                         : "");
