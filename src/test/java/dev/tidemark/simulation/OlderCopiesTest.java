@@ -201,6 +201,26 @@ class OlderCopiesTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void redisLearnsOfAnErasureAgainAfterItHasLostTheMarker(boolean restarts) throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            List<Position> ids = ErasingScriptsTest.append(s, "a b");
+            s.run(30_000);
+            DiskImage before = new DiskImage(s.site.data);
+            ErasingScriptsTest.erase(s, ids.get(0));
+            if (restarts) {
+                s.kill();
+            }
+            s.acceptOlderCopy();
+            s.run(10_000);
+            s.kill();
+
+            before.putBack(s.directory());
+            assertTrue(s.site.tryStart().contains("would come back"));
+        });
+    }
+
     @Test
     void aSnapshotGetsAGapAlthoughAFenceHidesTheTrimmedEvents() throws Exception {
         play(SERVER, FOLDERS, s -> {

@@ -74,8 +74,8 @@ public final class ProgressMarks {
     private long writtenNs;
 
     private Future<Void> beating = Future.succeededFuture();
-    /** The newest removal, until Redis has confirmed its marker. */
-    private @Nullable Generation unmarked;
+    /** The newest removal. Each heartbeat writes its marker again, because Redis may have lost that. */
+    private @Nullable Generation removal;
 
     /**
      * Compares Redis with the file, which the caller must have read, and writes this start's marker. A Redis that is
@@ -185,23 +185,15 @@ public final class ProgressMarks {
      * repeats the write.
      */
     public synchronized Future<Void> removed(Generation number) {
-        unmarked = number;
+        removal = number;
         return markRemoval();
     }
 
     private synchronized Future<Void> markRemoval() {
-        Generation number = unmarked;
+        Generation number = removal;
         return number == null
                 ? Future.succeededFuture()
-                : redis.markProgress(REMOVAL, directory + " " + number)
-                        .onSuccess(written -> marked(number))
-                        .otherwiseEmpty();
-    }
-
-    private synchronized void marked(Generation number) {
-        if (number.equals(unmarked)) {
-            unmarked = null;
-        }
+                : redis.markProgress(REMOVAL, directory + " " + number).otherwiseEmpty();
     }
 
     private synchronized void confirmed(long beat) {

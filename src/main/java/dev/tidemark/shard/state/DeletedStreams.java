@@ -77,6 +77,15 @@ final class DeletedStreams {
         return CallerContext.of(vertx).here(lastWrite);
     }
 
+    /**
+     * Writes the marker of the file's last entry, which Redis may have missed. The entry is added again for its fsync,
+     * because the marker must never be ahead of the disk. Call it after {@link #takeFrom}.
+     */
+    Future<Void> markLast(ProgressMarks marks) {
+        long last = earlier.isEmpty() ? 0 : earlier.get(earlier.size() - 1);
+        return last == 0 ? Future.succeededFuture() : add(new Generation(last), null, marks);
+    }
+
     /** Refuses the start of a directory that lacks the newest deletion or erasure that Redis knows of. Blocking I/O. */
     void checkHas(Generation lastRemoval) {
         if (file.among(Set.of(lastRemoval)).isEmpty()) {

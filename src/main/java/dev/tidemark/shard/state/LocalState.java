@@ -205,7 +205,8 @@ public final class LocalState implements ShardState {
                             var unused = file.read();
                         })))
                         .compose(read -> ProgressMarks.open(
-                                openedState.live().liveLog(), openedState.data().id(), file, machine.clock()));
+                                openedState.live().liveLog(), openedState.data().id(), file, machine.clock()))
+                        .compose(marks -> deleted.markLast(marks).map(marks));
     }
 
     /**
