@@ -60,9 +60,17 @@ public final class Erasures {
     private Future<Seam> old(StreamName name, ReadRequest newest) {
         return run(name, target -> {
             Position bound = newest.bounds(target.id().generation()).through();
-            return eraseThrough(target, newest, bound)
-                    .compose(erased -> endedCollections.erase(target.id(), bound, false));
+            return withEndedCollections(eraseThrough(target, newest, bound), target.id(), bound, false);
         });
+    }
+
+    /** Erases the copies in ended collections too, unless the request was refused. One that the tier lacks is in effect. */
+    private Future<?> withEndedCollections(Future<?> erasing, StreamId source, Position last, boolean isSingle) {
+        return erasing.transform(ended -> ended.succeeded()
+                        || isRecorded(ended.cause())
+                        || (ended.cause() instanceof Problem problem && problem.kind() == Problem.Kind.UNAVAILABLE)
+                ? endedCollections.erase(source, last, isSingle).compose(copies -> erasing.mapEmpty())
+                : erasing.mapEmpty());
     }
 
     private Future<?> eraseThrough(EraseCalls.Target target, ReadRequest newest, Position bound) {
@@ -106,9 +114,7 @@ public final class Erasures {
             Future<Void> erased = isFinal.compose(
                     ready -> members.apply(name, EventId.of(event).node() % target.members())
                             .eraseEvent(target.id(), event));
-            return erased.transform(ended -> ended.succeeded() || isRecorded(ended.cause())
-                    ? endedCollections.erase(target.id(), event, true).compose(copies -> erased)
-                    : erased);
+            return withEndedCollections(erased, target.id(), event, true);
         });
     }
 

@@ -133,6 +133,30 @@ class EndedCollectionsTest {
     }
 
     @Test
+    void anErasureThatTheTierLacksCoversTheCopiesToo() throws Exception {
+        NodeScene.play(scene -> {
+            Site site = scene.site();
+            StreamName source = new StreamName("o/1");
+            List<String> copies = new ArrayList<>();
+            List<String> ids = Stream.of("a", "b", "c")
+                    .map(payload -> appendTo(scene, source, payload, copies))
+                    .toList();
+            assertTrue(startWith(scene, 1, copies).isComplete);
+            scene.world().refusedWrites = "put s/.*";
+            site.trouble(120_000);
+
+            for (var erasure : List.of(
+                    site.send(source, "erase", backend -> backend.erasures().before(source, ids.get(1))),
+                    site.send(source, "erase", backend -> backend.erasures().event(source, ids.get(2))))) {
+                scene.shards().runUntil("the erasure ends", erasure::isComplete);
+                assertTrue(erasure.failed());
+            }
+            assertEquals("_ <<b>> _", payloads(scene));
+            scene.world().refusedWrites = "";
+        });
+    }
+
+    @Test
     void theCollectionOfASingleServerIsFinished() throws Exception {
         NodeScene.play(scene -> {
             assertTrue(startWith(scene, 1).isComplete);
