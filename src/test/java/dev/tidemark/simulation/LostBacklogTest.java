@@ -86,8 +86,14 @@ class LostBacklogTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"SERVER, true, RELEASE", "SERVER, false, POSTPONE", "CLUSTER, true, POSTPONE"})
-    void soDoTheyForPendingJobsThatNoWorkerHolds(Plan.Kind kind, boolean isYoung, Settle.Verb verb) throws Exception {
+    @CsvSource({
+        "SERVER, true, RELEASE, 0",
+        "SERVER, true, RELEASE, 86400000",
+        "SERVER, false, POSTPONE, 86400000",
+        "CLUSTER, true, POSTPONE, 86400000"
+    })
+    void soDoTheyForPendingJobsThatNoWorkerHolds(Plan.Kind kind, boolean isYoung, Settle.Verb verb, long delayMs)
+            throws Exception {
         ShardScene.play(kind, isYoung ? ShardScene.YOUNG : ShardScene.FOLDERS, s -> {
             s.create("s", Map.of("event_max_age", "20s"));
             s.call(backend ->
@@ -100,7 +106,6 @@ class LostBacklogTest {
                     s.call(backend -> backend.groups().take(GROUP, all))
                             .deliveries()
                             .size());
-            long delayMs = verb == Settle.Verb.RELEASE ? 0 : 86_400_000;
             s.call(backend -> backend.groups().settle(GROUP, new Settle(verb, "w", ids.subList(1, 4), delayMs, "")));
             s.run(3_000);
             assertEquals(List.of(), s.figures().groups().warnings());

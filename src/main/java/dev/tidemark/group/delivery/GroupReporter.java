@@ -39,7 +39,7 @@ final class GroupReporter {
     /** Longest wait for the text of an order key, in a quiet call. */
     private static final long QUIET_KEY_MS = 250;
 
-    /** Most scheduled events that one take makes due, because they are gone. */
+    /** Most scheduled or delayed events that one take makes due, because they are gone. */
     private static final int BROUGHT_FORWARD_MAX = 1_000;
 
     private final JournaledGroups journaled;
@@ -134,17 +134,18 @@ final class GroupReporter {
                 .filter(tracked -> tracked.state.state() != State.HELD);
     }
 
-    /** Makes the scheduled events due that a status has found gone, so that a take reports them and ends the warning. */
+    /** Makes the events due that a status has found gone, so that a take reports them and ends the warning. */
     void bringForwardGone() {
         if (goneThrough.equals(Position.ZERO)) {
             return;
         }
         long wallMs = journaled.ports.clock().wallMs();
         List<TrackedEvent> gone = unheldThrough(goneThrough)
-                .filter(tracked -> tracked.isScheduled() && tracked.dueMs > wallMs)
+                .filter(tracked ->
+                        tracked.state.state() == State.DELAYED || (tracked.isScheduled() && tracked.dueMs > wallMs))
                 .limit(BROUGHT_FORWARD_MAX)
                 .toList();
-        gone.forEach(actions::bringForward);
+        gone.forEach(actions::retry);
         actions.makeScheduledDue();
         goneThrough = gone.size() < BROUGHT_FORWARD_MAX ? Position.ZERO : goneThrough;
     }

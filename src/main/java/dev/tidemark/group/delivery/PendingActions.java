@@ -465,7 +465,8 @@ final class PendingActions {
         return new Groups.Settled(found.size(), ignored, 0);
     }
 
-    private void retry(TrackedEvent tracked) {
+    /** Makes a scheduled, delayed or dead event due. */
+    void retry(TrackedEvent tracked) {
         if (tracked.isScheduled()) {
             bringForward(tracked);
         } else {
