@@ -550,8 +550,10 @@ final class Writers {
                 && Problem.Stored.NO.text().equals(problem.fields().get("stored"))) {
             stream.refusedMs = world.time.elapsedMs();
         }
+        // A first append needs the tier if appends don't wait for Redis's replica.
+        boolean isFirstAtRisk = stream.events.isEmpty() && !site.plan.hasReplica();
         world.check(
-                model.hasLostData() || !problem.detail().contains("hasn't got the archive"),
+                model.hasLostData() || isFirstAtRisk || !problem.detail().contains("hasn't got the archive"),
                 "an append to %s needs the tier",
                 stream.id);
         world.check(
