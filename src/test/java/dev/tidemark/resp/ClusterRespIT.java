@@ -344,6 +344,7 @@ class ClusterRespIT {
     }
 
     @Test
+    @Order(5)
     void aReaderOfADeletedStreamGetsAGapAtEachNode() throws IOException {
         for (int port : PORTS) {
             try (RespSocket client = new RespSocket(port)) {

@@ -280,7 +280,15 @@ class SpreadClientIT {
         head.kill();
         sent.clear();
         Tail around = client.tail("faults", 100);
-        assertEquals(around.complete() ? ids : left, ids(around));
+        // Some of the killed node's shards may have their next owners already.
+        List<Integer> missing = around.missingMembers();
+        assertTrue(away.containsAll(missing), missing::toString);
+        assertEquals(missing.isEmpty(), around.complete());
+        assertEquals(
+                ids.stream()
+                        .filter(id -> !missing.contains(EventId.parse(id).node()))
+                        .toList(),
+                ids(around));
         assertFalse(sentWith("view=live").isEmpty(), "the client's URL merges");
     }
 }

@@ -115,7 +115,7 @@ class BusyBackupsIT {
 
     private void judgeRestore(String backup, BusyModel.Run run, boolean acceptsLoss) throws Exception {
         Path data = dir.resolve("restored");
-        List<String> words = new ArrayList<>(List.of("restore", backup, "--data", data.toString()));
+        List<String> words = new ArrayList<>(List.of("restore", backup, "--data", data.toString(), "--prune"));
         if (acceptsLoss) {
             words.add("--accept-loss");
         }
@@ -133,7 +133,7 @@ class BusyBackupsIT {
     /** A shard has only parts of spread streams, so its restore leaves these out, and exits with 1. */
     private void checkRestoreOf(String tier, boolean isShard) throws Exception {
         Path data = dir.resolve("from-tier");
-        Command restore = execute("restore", tier, "--data", data.toString());
+        Command restore = execute("restore", tier, "--data", data.toString(), "--prune");
         boolean lacksOnlyMembers = isShard
                 && restore.lines().stream().anyMatch(line -> line.matches("[^,]* restored, \\d+ left out(;.*)?"));
         if (restore.exit() != 0 && !lacksOnlyMembers) {

@@ -160,13 +160,21 @@ final class BusyModel {
                     .filter(event -> isOwed(event.getValue(), event.getValue().removal))
                     .map(Map.Entry::getKey)
                     .reduce("", (older, newer) -> newer);
+            // A collection's notices come as gaps too, and are judged with its copies.
+            List<String> notices = lines.stream()
+                    .filter(line -> line.getValue("data") instanceof JsonObject copy && copy.containsKey("gap"))
+                    .map(line -> line.getString("id"))
+                    .toList();
             for (JsonObject line : lines) {
                 String reason = line.getString("reason", "expired");
                 boolean isAfterBackup = reason.equals("lost")
                         && !acceptsLoss
                         && (life.hasStripes
                                 || String.valueOf(line.getString("from")).compareTo(last) >= 0);
-                if ("gap".equals(line.getString("type")) && !reason.equals("expired") && !isAfterBackup) {
+                if ("gap".equals(line.getString("type"))
+                        && !reason.equals("expired")
+                        && !isAfterBackup
+                        && !notices.contains(line.getString("to"))) {
                     verdict.findings.add(life + " has " + line);
                 }
             }
