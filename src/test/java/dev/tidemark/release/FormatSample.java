@@ -115,18 +115,19 @@ abstract class FormatSample {
     }
 
     /** Restores the sample's backup, and starts a server there. */
-    ServerProcess startRestored() {
-        restore("backup");
+    ServerProcess startRestored(String... options) {
+        restore("backup", options);
         return start("restored", Map.of());
     }
 
     /** Restores a backup in {@link #work} into the folder {@code restored}. */
-    void restore(String backup) {
-        Command.run(List.of(
-                        "restore",
-                        work.resolve(backup).toString(),
-                        "--data",
-                        work.resolve("restored").toString()))
-                .succeeded();
+    void restore(String backup, String... options) {
+        List<String> words = new ArrayList<>(List.of(
+                "restore",
+                work.resolve(backup).toString(),
+                "--data",
+                work.resolve("restored").toString()));
+        words.addAll(List.of(options));
+        Command.run(words).succeeded();
     }
 }

@@ -56,7 +56,7 @@ class LifetimeFormatIT extends FormatSample {
 
     @Test
     void theTierAndTheBackupOpen() throws IOException {
-        try (ServerProcess restored = startRestored();
+        try (ServerProcess restored = startRestored("--prune");
                 ServerProcess filled = startFilled()) {
             for (ServerProcess server : List.of(restored, filled)) {
                 assertGoesOn(server, List.of("done"));

@@ -40,10 +40,16 @@ class WaitingJobsFormatIT extends FormatSample {
         return new GroupAt(server.api(), "jobs", name);
     }
 
-    private void assertGoesOn(ServerProcess server) throws IOException {
+    /** @param gaps the number of gaps at the stream's end. Each counts as a missed job in the groups that have reached it */
+    private void assertGoesOn(ServerProcess server, int gaps) throws IOException {
         for (String name : GROUPS.keySet()) {
-            NewerFormatContract.SOON.untilAsserted(() -> SamplesIT.assertHas(
-                    recorded.getJsonObject(name), group(server, name).state(), name));
+            JsonObject state = recorded.getJsonObject(name).copy();
+            if (!name.equals("delayed")) {
+                state.put("passed", state.getInteger("passed") + gaps);
+                state.getMap().computeIfPresent("missed", (field, missed) -> (int) missed + gaps);
+            }
+            NewerFormatContract.SOON.untilAsserted(
+                    () -> SamplesIT.assertHas(state, group(server, name).state(), name));
         }
         assertEquals(List.of(IN_2038, 0, 7), group(server, "plain").rest());
         assertEquals(List.of(0), group(server, "due").rest());
@@ -56,7 +62,7 @@ class WaitingJobsFormatIT extends FormatSample {
     @Test
     void aKilledServerGoesOn() throws IOException {
         try (ServerProcess server = startKilled()) {
-            assertGoesOn(server);
+            assertGoesOn(server, 0);
         }
     }
 
@@ -64,8 +70,8 @@ class WaitingJobsFormatIT extends FormatSample {
     void theTierAndTheBackupOpen() throws IOException {
         try (ServerProcess restored = startRestored();
                 ServerProcess filled = startFilled()) {
-            assertGoesOn(restored);
-            assertGoesOn(filled);
+            assertGoesOn(restored, 1);
+            assertGoesOn(filled, 1);
         }
     }
 

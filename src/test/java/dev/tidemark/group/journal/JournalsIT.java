@@ -332,8 +332,14 @@ class JournalsIT {
         }
         assertEnds("3 streams restored", restore("backup", "restored"));
         try (ServerProcess restored = ServerProcess.start(dir.resolve("restored"))) {
-            groups.forEach((group, state) ->
-                    assertEquals(state, group.on(restored.api()).state()));
+            groups.forEach((group, state) -> {
+                // With stripes, the restore's gap may come before the group's next event, and then counts as a missed
+                // one.
+                JsonObject now = group.on(restored.api()).state();
+                int missed = group.equals(spread) ? Math.min(1, now.getInteger("missed")) : 0;
+                assertEquals(
+                        state.copy().put("missed", missed).put("passed", state.getInteger("passed") + missed), now);
+            });
             assertEquals(rest, spread.on(restored.api()).rest());
             restored.assertCleanLog();
         }
