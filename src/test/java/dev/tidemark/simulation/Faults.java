@@ -402,6 +402,12 @@ final class Faults {
             site.killAll();
             world.note("hours pass");
             long days = world.dice("days").oneOf(List.of(0, 1, 3));
+            // Downtimes add up until an owner has run for a minute. After a week, lifetimes would wait for a whole day.
+            long believedMs = site.shards()
+                    .mapToLong(shard -> shard.metrics().retentionClock().believedMs())
+                    .min()
+                    .orElseThrow();
+            days = world.time.wallMs() - believedMs > 48 * HOUR_MS ? 0 : days;
             world.time.run((24 * days + 2) * HOUR_MS + dice.nextInt((int) HOUR_MS));
         }
         damageQueue();
