@@ -66,11 +66,12 @@ public record RedisFacts(
 
     /** Asks a Redis for its facts. */
     static Future<RedisFacts> ask(RedisLink link) {
-        Future<String> info = link.sendIfAllowed(Request.cmd(Command.INFO)).map(RedisFacts::text);
-        Future<String> named = setting(link, "appendfsync");
-        Future<String> pauses = setting(link, "no-appendfsync-on-rewrite");
-        Future<String> fsync = Future.all(named, pauses)
-                .map(both -> pauses.result().equals("yes") && !named.result().equals("no") ? PAUSED : named.result());
+        // One command at a time, because the link may also carry appends, within a limit of bytes in flight.
+        Future<String> fsync = setting(link, "appendfsync")
+                .compose(named -> setting(link, "no-appendfsync-on-rewrite")
+                        .map(pauses -> pauses.equals("yes") && !named.equals("no") ? PAUSED : named));
+        Future<String> info = fsync.compose(known -> link.sendIfAllowed(Request.cmd(Command.INFO)))
+                .map(RedisFacts::text);
         return info.compose(sections ->
                         sections.isEmpty() ? askWithoutInfo(link, fsync) : fsync.map(value -> of(sections, value)))
                 .compose(facts ->
