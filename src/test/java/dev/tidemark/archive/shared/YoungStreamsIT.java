@@ -299,7 +299,7 @@ class YoungStreamsIT {
         }
         assertEquals(List.of(), folders("data"));
         try (ServerProcess server = start(
-                "data", "TIDEMARK_TEST_CLOCK_OFFSET", "9d", "TIDEMARK_STREAMS_DEFAULTS_ARCHIVE_MAX_BYTES", "1B")) {
+                "data", "TIDEMARK_TEST_CLOCK_OFFSET", "6d", "TIDEMARK_STREAMS_DEFAULTS_ARCHIVE_MAX_BYTES", "1B")) {
             await(() -> folders("data").equals(List.of("aged", "sized")));
             Api api = server.api();
             for (String stream : List.of("aged", "sized")) {
