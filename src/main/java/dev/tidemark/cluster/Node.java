@@ -384,7 +384,7 @@ public final class Node implements ShardMap {
         owners.applyTable(rows);
         restoreRows(rows);
         decide();
-        // Try the ports of silent nodes. A refused connection shows sooner that a node is dead, so decide again then.
+        // Try the ports of silent nodes. A refused connection ends the grace of a slow node, so decide again then.
         probes.ask(this::decide);
         hasNodeOutOfTouch = liveness.hasNodeOutOfTouch();
         for (String node : liveness.removable()) {
