@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * Finds swept payloads that are back in a stream's folder, as in a file that an operator has put back, and has the
  * stream swept again. Files are put back while the server is stopped, so each start looks once, one stream at a time.
  *
- * <p>It reads each single erased event, and the last one of a requested horizon. Only a collection is searched, because
+ * <p>It reads each single erased event, and the last one below the horizon. Only a collection is searched, because
  * its record doesn't name the erased copies.
  */
 public final class ReturnedPayloads {
@@ -51,9 +51,8 @@ public final class ReturnedPayloads {
 
     private static Deque<Range> sweptRanges(Erasure erasure) {
         Deque<Range> ranges = new ArrayDeque<>();
-        Position requested = Position.min(erasure.through(), erasure.aged().requested());
-        if (requested.isAfter(Position.ZERO) && erasure.horizon().stamp() <= erasure.swept()) {
-            ranges.add(new Range(Position.ZERO, requested, false));
+        if (erasure.through().isAfter(Position.ZERO) && erasure.horizon().stamp() <= erasure.swept()) {
+            ranges.add(new Range(Position.ZERO, erasure.through(), false));
         }
         erasure.singles().forEach((event, stamp) -> {
             if (stamp <= erasure.swept()) {

@@ -132,6 +132,27 @@ class ErasuresHoldTest {
     }
 
     @Test
+    void aFileWithEventsThatHaveAgedSinceIsSweptAgain() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.create("s", Map.of("event_max_age", "30m", "live_max_age", "2s"));
+            List<Position> ids = append(s, "a");
+            s.run(20 * 60_000);
+            append(s, "b");
+            s.run(60_000);
+            s.stop();
+            Path file = SpoiledCopiesTest.oldestFile(s, "s");
+            Moved older = new Moved(s.directory().relativize(file).toString(), Files.readAllBytes(file), ids);
+            s.start();
+            s.run(15 * 60_000);
+            assertEquals(Set.of("<<b>>"), Remains.in(s.world, s.site).keySet());
+
+            older.putBack(s);
+            s.run(120_000);
+            assertEquals(Set.of("<<b>>"), Remains.in(s.world, s.site).keySet());
+        });
+    }
+
+    @Test
     void aBoundInsideAMissingFileSparesItsLaterEvents() throws Exception {
         play(SERVER, FOLDERS, s -> {
             Moved moved = moveNewestFileAway(s, Map.of());
