@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -238,32 +237,8 @@ public final class UndeletedView implements ObjectStore {
         if (DeletedNames.expires(stream.record())) {
             replaced.put(
                     folderOf(part) + stream.object().name(),
-                    RecordText.file(withNewLife(stream.record())).getBytes(StandardCharsets.UTF_8));
+                    RecordText.file(stream.record().withNewLife(nowMs)).getBytes(StandardCharsets.UTF_8));
         }
-    }
-
-    /**
-     * The record with its lifetime restarted. Otherwise an expired stream would be deleted again at the first start.
-     */
-    private StreamRecord withNewLife(StreamRecord record) {
-        Map<Setting, Object> settings = new EnumMap<>(Setting.class);
-        settings.putAll(record.settings());
-        settings.computeIfPresent(Setting.EXPIRE_AT, (key, at) -> at instanceof Long ms && ms <= nowMs ? null : at);
-        return new StreamRecord(
-                        record.id(),
-                        settings,
-                        record.createdMs(),
-                        false,
-                        record.adoption(),
-                        record.revision() + 1,
-                        record.keyEnds(),
-                        record.membership(),
-                        record.lifeAfter(nowMs, 0, record.keyGoneMs()),
-                        record.afterLoss(),
-                        record.eventsFormat(),
-                        record.losses(),
-                        record.erasure())
-                .withSourcesOf(record);
     }
 
     private void hide(ObjectStore part, BackupGeneration stream) throws IOException {
