@@ -391,11 +391,30 @@ public final class ErasureRecorder implements EraseCalls {
                     if (page.events().isEmpty()) {
                         return page.gaps().isEmpty() ? Future.failedFuture(gone) : addSingle(stream, event, NO_PAYLOAD);
                     }
-                    // The record doesn't list an imported blank, but erasing one succeeds, as a repeated erasure does.
+                    // The record doesn't list every blank, but erasing one succeeds, as a repeated erasure does.
                     Slice found = page.events().get(0);
                     return ReservedType.isErased(found.chunk().type(found.from()))
                             ? request(stream, copies, UnaryOperator.identity())
                             : Future.failedFuture(gone);
+                });
+    }
+
+    /**
+     * Lists the blanks that an import has appended, so that counts of entries leave them out. Never fails, because the
+     * append is stored.
+     *
+     * @param blanks in rising order
+     */
+    public Future<Void> listImported(StreamId id, List<Position> blanks) {
+        UnaryOperator<Erasure> change = erasure ->
+                withinLimits(erasure, erasure.with(blanks, ports.clock().wallMs()));
+        return of(
+                        id,
+                        stream -> awaitDurable(stream, blanks.get(blanks.size() - 1), Aged.Cause.REQUEST)
+                                .compose(kept -> write(stream, change)))
+                .otherwise(failure -> {
+                    LOG.warn("XLEN of {} counts {} imported blanks: {}", id, blanks.size(), failure.getMessage());
+                    return null;
                 });
     }
 
@@ -409,8 +428,12 @@ public final class ErasureRecorder implements EraseCalls {
         if (erasure.covers(event)) {
             return blanked;
         }
-        Erasure next = stream.settings().isCollection() ? blanked.withProof(event, proofOf.apply(payload)) : blanked;
-        if (isTooLarge(erasure, next)) {
+        return withinLimits(
+                erasure, stream.settings().isCollection() ? blanked.withProof(event, proofOf.apply(payload)) : blanked);
+    }
+
+    private Erasure withinLimits(Erasure before, Erasure next) {
+        if (isTooLarge(before, next)) {
             throw conflict("allowed are " + SINGLES_MAX + " single erased events in a stream, and " + SHARD_SINGLES_MAX
                     + " in a shard, and those of a collection count twice; erasing all events before an id makes room");
         }

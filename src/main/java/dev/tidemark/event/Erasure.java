@@ -168,13 +168,17 @@ public record Erasure(
     }
 
     public Erasure with(Position event, long nowMs) {
-        if (covers(event)) {
-            return event.isAfter(through()) ? this : requested(event);
-        }
+        return event.isAfter(through()) ? with(List.of(event), nowMs) : requested(event);
+    }
+
+    /** With those of some single events that aren't erased yet; this one if there is none. */
+    public Erasure with(List<Position> events, long nowMs) {
         long stamp = Math.max(nowMs, stamp() + 1);
         NavigableMap<Position, Long> more = new TreeMap<>(singles);
-        more.put(event, stamp);
-        return new Erasure(horizon, more, proofs, swept, isSwept() ? stamp : sinceMs, aged, copies);
+        events.stream().filter(event -> !covers(event)).forEach(event -> more.put(event, stamp));
+        return more.size() == singles.size()
+                ? this
+                : new Erasure(horizon, more, proofs, swept, isSwept() ? stamp : sinceMs, aged, copies);
     }
 
     /** With more erasures in a collection's sources; this one if it has them all. */

@@ -1,7 +1,10 @@
 package dev.tidemark.event;
 
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The stored types of the events that only the server writes, or an import brings back. Each is a JSON type with a parameter, and the JSON types of users are stored
@@ -34,6 +37,18 @@ public final class ReservedType {
     public static boolean areImported(List<NewEvent> events) {
         return events.get(0).importId() != null
                 && events.stream().anyMatch(event -> isErased(event.type()) || isNotice(event.type()));
+    }
+
+    /** The ids of an import's blanks, except those of a collection's copies, which still name their sources. */
+    public static List<Position> importedBlanks(List<NewEvent> events) {
+        return !areImported(events)
+                ? List.of()
+                : events.stream()
+                        .filter(event -> isErased(event.type())
+                                && CopyHead.cursorOf(event.payload(), 0, event.payload().length) == null)
+                        .flatMap(event -> Stream.ofNullable(event.importId()))
+                        .map(EventId::position)
+                        .toList();
     }
 
     public static boolean isNotice(String type) {

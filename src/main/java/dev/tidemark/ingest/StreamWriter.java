@@ -8,6 +8,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
@@ -187,6 +188,11 @@ final class StreamWriter {
         Future<Appends.Appended> stored = prepared == null
                 ? sendToKeeper(stream, stripe, request, once, weight)
                 : prepared.compose(done -> sendToKeeper(stream, stripe, request, once, weight));
+        List<Position> blanks = ReservedType.importedBlanks(events);
+        if (!blanks.isEmpty()) {
+            stored = stored.compose(
+                    appended -> streams.listBlanks(stream, blanks).map(appended));
+        }
         return stored.compose(
                 appended -> request.archived()
                         ? archived(stream, appended.highest())

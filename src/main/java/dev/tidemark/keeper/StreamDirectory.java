@@ -114,6 +114,9 @@ public final class StreamDirectory implements Streams {
     /** Null until the shard has its reads. */
     volatile @Nullable FollowerWait followers;
 
+    /** Null until the shard has its erasures, which is before its first append. */
+    private volatile @Nullable BiFunction<StreamId, List<Position>, Future<Void>> blanksListing;
+
     /** The watcher of {@link #watchYoung}. {@link IdleStreams#scheduleWakeUps} calls it. */
     volatile Consumer<StreamRecord> onPlanned = record -> {};
 
@@ -506,6 +509,16 @@ public final class StreamDirectory implements Streams {
     @Override
     public @Nullable Future<Void> prepare(LiveStream stream, List<NewEvent> events) {
         return lifetimes.prepare((KeeperStream) stream, events);
+    }
+
+    /** Sets the action of {@link #listBlanks}. */
+    public void listBlanksWith(BiFunction<StreamId, List<Position>, Future<Void>> action) {
+        blanksListing = action;
+    }
+
+    @Override
+    public Future<Void> listBlanks(LiveStream stream, List<Position> blanks) {
+        return Objects.requireNonNull(blanksListing).apply(stream.id(), blanks);
     }
 
     /**

@@ -289,6 +289,7 @@ public final class Shard {
         // extracts that source's cursor, so that the erasure's record keeps it.
         recorder = new ErasureRecorder(erasing, sweeper, ShardCollections::proofOf);
         storage.repeatErasuresWith(recorder::repeat);
+        streams.listBlanksWith(recorder::listImported);
         ageEraser = new AgeEraser(erasing, recorder, removals);
         returned = new ReturnedPayloads(erasing, recorder);
         lives = new LifetimeRound(

@@ -332,6 +332,11 @@ public final class SpreadChanges implements Streams {
     }
 
     @Override
+    public Future<Void> listBlanks(LiveStream stream, List<Position> blanks) {
+        return streams.listBlanks(stream, blanks);
+    }
+
+    @Override
     public Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
         return streams.createIfAbsent(name, settings, byManager);
     }

@@ -133,6 +133,11 @@ public interface Streams {
         return null;
     }
 
+    /** Lists the blanks that an import has just appended in the stream's record, like other erased events. */
+    default Future<Void> listBlanks(LiveStream stream, List<Position> blanks) {
+        return Future.succeededFuture();
+    }
+
     /**
      * Creates a stream unless one has that name, and never changes one.
      *

@@ -187,7 +187,7 @@ class RespErasedIT {
     }
 
     @Test
-    void anImportedBlankIsLeftOutButCounted() throws IOException {
+    void anImportedBlankIsADeletedEntry() throws IOException {
         ours.line("XADD copy 1710000000000-0 n 1");
         theirs.line("XADD copy 1710000000000-0 n 1");
         String blank = "{\"id\":\"" + EventId.of(new Position(1_710_000_000_001L, 0))
@@ -202,8 +202,9 @@ class RespErasedIT {
                 "XGROUP CREATE copy g 0",
                 "XREADGROUP GROUP g a STREAMS copy >",
                 "XCLAIM copy g a 0 1710000000001-0 FORCE");
-        assertEquals(":2\r\n", ours.line("XLEN copy"));
+        assertEquals(":1\r\n", ours.line("XLEN copy"));
         String info = ours.line("XINFO STREAM copy");
+        assertTrue(info.contains("length\r\n:1\r\n"), info);
         assertTrue(info.contains("last-generated-id\r\n$15\r\n1710000000001-0"), info);
     }
 
