@@ -15,7 +15,7 @@ http:
   # 0 takes any free port; the log says which. (--port)
   port: 8440
   # Names (host or host:port) by which clients may call, besides the loopback ones and the listen address: a request with
-  # another Host is refused.
+  # another Host is refused. A name that isn't loopback needs tokens (auth), or `insecure: true`.
   hosts: []
   # Origins of web pages that may call, such as https://app.example.org: a request with another Origin is refused.
   allowed_origins: []
@@ -30,8 +30,6 @@ http:
   idle_timeout: 60s
   # Longest wait of a long poll at /v1/stream/ (docs/durable-streams.md). 100ms to 5m.
   long_poll: 20s
-  # true: reads at /v1/stream/ are no-store, so that a user's data stays in no browser's cache.
-  no_store: false
   # Interval of WebSocket pings. A client that doesn't respond within another interval is disconnected. 500ms to 5m.
   websocket_ping: 20s
   # Compress events for WebSocket clients that offer it (permessage-deflate). An event is compressed once for all of them that
@@ -96,9 +94,9 @@ auth:
     jwks: none
     # In place of a key set, a file with one public key or certificate in PEM form.
     key: none
-    # Issuer that a token must have. any: no check. none: no check either, and a warning if jwks is a URL.
+    # Issuer that a token must have. any: no check. none: the same, but refused if jwks is a URL.
     issuer: none
-    # Audience that a token must be for. any: no check. none: no check either, and a warning if jwks is a URL.
+    # Audience that a token must be for. any: no check. none: the same, but refused if jwks is a URL.
     audience: none
     # Difference between the issuer's clock and ours that is tolerated. 0s to 1h.
     leeway: 30s
@@ -327,7 +325,7 @@ log:
   # text: a line for people. json: a JSON object on each line, for programs that collect logs.
   format: text
 
-# Listen on an address that isn't loopback, although whoever reaches the port may then read, write and delete. (--insecure)
+# Allow an http.host or http.hosts that isn't loopback without tokens, although whoever reaches the port may then read, write and delete. (--insecure)
 insecure: false
 
 # For tests only: a wall clock that is wrong on purpose. Timers and timeouts run by the machine's monotonic clock all the same.

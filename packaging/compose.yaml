@@ -2,7 +2,7 @@
 #
 # Every client needs a token. This creates one that may read and append to all streams:
 #
-#     docker compose -f packaging/compose.yaml exec tidemark tidemark token create NAME --read '' --write ''
+#     docker compose -f packaging/compose.yaml exec tidemark tidemark token create NAME --read '*' --write '*'
 services:
   tidemark:
     image: tidemark:0.8.0

@@ -6,7 +6,7 @@
 #
 # Clients reach the nodes at http://127.0.0.1:8440, :8450 and :8460, and Redis clients at :8442, :8452 and :8462. Each needs a token:
 #
-#     docker compose -f conf/cluster/compose.yaml exec node-1 tidemark token create NAME --read '' --write ''
+#     docker compose -f conf/cluster/compose.yaml exec node-1 tidemark token create NAME --read '*' --write '*'
 name: tidemark-cluster
 
 x-tidemark: &tidemark

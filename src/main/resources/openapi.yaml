@@ -1598,6 +1598,27 @@ paths:
               schema: {$ref: '#/components/schemas/Health'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/caller:
+    get:
+      operationId: showCaller
+      tags: [server]
+      summary: Show whose token this is
+      responses:
+        '200':
+          description: The token is valid, or the server needs none.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, admin, read]
+                properties:
+                  name: {type: [string, 'null'], description: '`token:NAME` or `jwt:SUB`, as in `tidemark-sender`.'}
+                  admin: {type: boolean}
+                  read: {type: array, items: {type: string}, description: The prefixes that the token may read.}
+        '401': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/cluster:
     get:
       operationId: clusterStatus

@@ -22,6 +22,14 @@ public final class AccessControl {
     /** Time after which a token that wasn't valid is looked up again: it may not have been valid yet. */
     private static final long REFUSED_MS = 1_000;
 
+    /** Time for which the tokens or keys of an unusable file stay valid. Removing the file must revoke them. */
+    private static final long FILE_KEPT_NS = TimeUnit.MINUTES.toNanos(1);
+    /** The same for keys from a URL, whose outage must not lock everybody out. */
+    private static final long DOWNLOAD_KEPT_NS = TimeUnit.DAYS.toNanos(1);
+
+    private static final String TOKENS_OUTDATED = "the server can't read auth.tokens_file; its log has the cause";
+    private static final String KEYS_OUTDATED = "the server can't read the keys of auth.jwt; its log has the cause";
+
     private static final String UNKNOWN = "it is unknown, revoked or expired";
 
     /**
@@ -47,10 +55,23 @@ public final class AccessControl {
         boolean isKnown() {
             return !name.isEmpty();
         }
+
+        /** True if the token may be valid, but the server can't check that now. */
+        boolean isSuspended() {
+            return refusal.equals(TOKENS_OUTDATED) || refusal.equals(KEYS_OUTDATED);
+        }
     }
 
     /** The tokens and keys against which a token is checked. Replaced as a whole when a part has changed. */
-    private record Known(Tokens tokens, @Nullable JwtKeys jwt) {}
+    private record Known(Tokens tokens, @Nullable JwtKeys jwt, boolean hasOutdatedTokens, boolean hasOutdatedKeys) {
+        Known with(Tokens others) {
+            return new Known(others, jwt, false, hasOutdatedKeys);
+        }
+
+        Known with(JwtKeys others) {
+            return new Known(tokens, others, hasOutdatedTokens, false);
+        }
+    }
 
     private final @Nullable JwtOptions jwt;
     private final boolean open;
@@ -89,18 +110,14 @@ public final class AccessControl {
         this.clock = clock;
         own = new Tokens(
                 List.of(new Tokens.Entry("the server itself", Tokens.hash(ownToken), Rights.ALL, Tokens.NEVER)));
-        known = new Known(own, jwt == null ? null : new JwtKeys(jwt));
-        tokensFile =
-                ChangedText.ofFile("auth.tokens_file", tokens, "the old tokens are still valid, also revoked ones");
+        known = new Known(own, jwt == null ? null : new JwtKeys(jwt), false, false);
+        tokensFile = ChangedText.ofFile("auth.tokens_file", tokens, "after a minute, its tokens get 503");
         download = jwt != null && jwt.isDownloaded() ? new KeySetDownload(jwt.keys(), clock) : null;
-        String kept = "the old keys are still valid, also withdrawn ones";
+        String kept = "after a " + (download == null ? "minute" : "day") + ", JSON Web Tokens get 503";
         keys = download == null
                 ? ChangedText.ofFile("auth.jwt", jwt == null ? null : Path.of(jwt.keys()), kept)
                 : new ChangedText("auth.jwt: " + download, kept, download);
         everybody = new Caller(this, null);
-        if (jwt != null && !jwt.warning().isEmpty()) {
-            LOG.warn("{}", jwt.warning());
-        }
         reload();
     }
 
@@ -114,20 +131,31 @@ public final class AccessControl {
     }
 
     /**
-     * Reloads tokens and keys if they have changed. A failure changes nothing, and the next call tries again. Blocking
-     * I/O.
+     * Reloads tokens and keys if they have changed. After a failure, the old ones stay valid for a while, and the next
+     * call tries again. Blocking I/O.
      */
     public void reload() {
         tokensFile.ifChanged(this::takeTokens);
         JwtOptions options = jwt;
         if (options != null) {
-            keys.ifChanged(text -> known = new Known(known.tokens(), new JwtKeys(vertx, options, text)));
+            keys.ifChanged(text -> known = known.with(new JwtKeys(vertx, options, text)));
+        }
+        long nowNs = clock.monotonicNs();
+        Known next = new Known(
+                known.tokens(),
+                known.jwt(),
+                tokensFile.unusableNs(nowNs) >= FILE_KEPT_NS,
+                keys.unusableNs(nowNs) >= (download == null ? FILE_KEPT_NS : DOWNLOAD_KEPT_NS));
+        if (!next.equals(known)) {
+            known = next;
         }
     }
 
     private void takeTokens(String text) {
         List<String> bad = new ArrayList<>();
-        known = new Known(own.and(Tokens.parse(text, bad::add)), known.jwt());
+        List<Tokens.Entry> entries = Tokens.parse(text, bad::add);
+        known = known.with(own.and(entries));
+        entries.forEach(entry -> entry.changedReach().ifPresent(change -> LOG.warn("auth.tokens_file: {}", change)));
         bad.forEach(reason -> LOG.error("{}", reason));
         leftOut = bad.isEmpty()
                 ? ""
@@ -146,7 +174,6 @@ public final class AccessControl {
         if (now != null && now.isEmpty()) {
             all.add("auth.jwt: there is no usable key, so every JSON Web Token is refused");
         }
-        all.add(jwt == null ? "" : jwt.warning());
         all.addAll(certificateTroubles);
         all.removeIf(String::isEmpty);
         return all;
@@ -185,9 +212,15 @@ public final class AccessControl {
         }
         Grant ours = now.tokens().find(token, clock.wallMs(), now);
         if (ours != null) {
-            return ours;
+            return now.hasOutdatedTokens() && !token.equals(ownToken) ? refused(TOKENS_OUTDATED, now) : ours;
         }
         JwtKeys issuer = now.jwt();
+        if (now.hasOutdatedKeys() && JwtKeys.looksLikeOne(token)) {
+            if (download != null) {
+                download.requestSoon();
+            }
+            return refused(KEYS_OUTDATED, now);
+        }
         try {
             return issuer != null && JwtKeys.looksLikeOne(token) ? issuer.find(token, now) : refused(UNKNOWN, now);
         } catch (JwtKeys.RefusedException e) {

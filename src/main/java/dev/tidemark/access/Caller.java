@@ -45,10 +45,15 @@ public final class Caller {
         return grant().isKnown();
     }
 
+    /** True if the server can't check the client's token now. */
+    public boolean isSuspended() {
+        return grant().isSuspended();
+    }
+
     /**
      * Checks that the client has a valid token, or needs none.
      *
-     * @throws Problem {@link Problem.Kind#UNAUTHORIZED}
+     * @throws Problem {@link Problem.Kind#UNAUTHORIZED}, or unavailable while the server can't check the token
      */
     public void requireKnown() {
         var unused = rights();
@@ -56,6 +61,9 @@ public final class Caller {
 
     private Rights rights() {
         AccessControl.Grant now = grant();
+        if (now.isSuspended()) {
+            throw Problem.unavailable(Problem.Stored.NO, now.refusal());
+        }
         if (!now.isKnown()) {
             throw new Problem(
                     Problem.Kind.UNAUTHORIZED,
@@ -96,9 +104,23 @@ public final class Caller {
                 || !grant().rights().manage().isEmpty();
     }
 
-    /** Prefixes of the names of streams that the client may know of. */
+    /** The {@link dev.tidemark.event.id.NamePrefix prefixes} that list the streams which the client may know of. */
     public List<String> readable() {
+        return readRights().stream().flatMap(Reach::listed).toList();
+    }
+
+    /** The prefixes that the client may read, as its token has them. */
+    public List<String> readRights() {
         return grant().rights().readable();
+    }
+
+    /**
+     * Returns a test for the streams in which the client has {@link Right#WRITE}, but not {@link Right#MANAGE}. The test
+     * keeps the rights of now, and any thread may use it.
+     */
+    public Predicate<StreamName> onlyWrites() {
+        Rights now = grant().rights();
+        return name -> now.mayWrite(name) && !now.mayManage(name);
     }
 
     /**

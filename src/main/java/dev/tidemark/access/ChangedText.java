@@ -6,6 +6,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,6 +29,9 @@ public final class ChangedText {
     private final Source source;
     /** Hash of the text that was applied last. */
     private String appliedHash = "";
+
+    /** The time at which {@link #unusableNs} first saw the present failure. */
+    private @Nullable Long failingSinceNs;
 
     /** See {@link #trouble()}. Read by any thread. */
     private volatile String trouble = "";
@@ -100,6 +104,17 @@ public final class ChangedText {
             trouble = now;
             return false;
         }
+    }
+
+    /** Time for which the reloads have failed since a text was applied; 0 if they haven't. Call it after each. */
+    synchronized long unusableNs(long nowNs) {
+        if (trouble.isEmpty() || appliedHash.isEmpty()) {
+            failingSinceNs = null;
+            return 0;
+        }
+        long sinceNs = Objects.requireNonNullElse(failingSinceNs, nowNs);
+        failingSinceNs = sinceNs;
+        return nowNs - sinceNs;
     }
 
     /** The reason why the last reload failed, as a sentence; empty if it succeeded. Any thread. */

@@ -95,6 +95,7 @@ final class ClaimedRights {
         return scopes.stream()
                 .filter(scope -> scope.startsWith(prefix))
                 .map(scope -> scope.substring(prefix.length()))
+                .filter(rest -> !rest.isEmpty())
                 .toList();
     }
 
@@ -103,6 +104,7 @@ final class ClaimedRights {
                 ? list.stream()
                         .filter(String.class::isInstance)
                         .map(String.class::cast)
+                        .filter(text -> !text.isEmpty())
                         .toList()
                 : List.of();
     }

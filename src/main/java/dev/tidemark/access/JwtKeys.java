@@ -21,6 +21,8 @@ final class JwtKeys {
     private static final Pattern SIGNED = Pattern.compile("[^.]+\\.[^.]+\\.[^.]+");
     /** A token that says nothing and has no signature. */
     private static final String UNSIGNED = "e30.e30";
+    /** The end of the year 9999. A higher {@code exp} is a time in milliseconds. */
+    private static final long EXPIRY_SECONDS_MAX = 253_402_300_799L;
 
     /** The reasons for a refusal. They quote nothing of a token, so they are safe in responses and in the log. */
     enum Refusal {
@@ -31,8 +33,9 @@ final class JwtKeys {
         ISSUER("its iss isn't exactly that of auth.jwt.issuer"),
         AUDIENCE("its aud lacks that of auth.jwt.audience"),
         TIME("it is expired or not valid yet (exp, nbf, iat)"),
+        NO_EXPIRY("it has no exp in Unix seconds, and would be valid for ever"),
         NO_RIGHTS(
-                "it has no rights in the claim that auth.jwt.claim names, or its scopes don't begin with auth.jwt.scope_prefix; 'manage' counts only with auth.jwt.manage");
+                "it has no rights in the claim that auth.jwt.claim names, or its scopes don't begin with auth.jwt.scope_prefix; 'manage' counts only with auth.jwt.manage, and all streams need the prefix *");
 
         final String reason;
 
@@ -122,9 +125,10 @@ final class JwtKeys {
         if (rights == null) {
             throw new RefusedException(Refusal.NO_RIGHTS);
         }
-        long untilMs = claims.getValue("exp") instanceof Number expires
-                ? 1_000 * (expires.longValue() + options.leewaySeconds())
-                : Tokens.NEVER;
+        if (!(claims.getValue("exp") instanceof Number expires) || expires.doubleValue() > EXPIRY_SECONDS_MAX) {
+            throw new RefusedException(Refusal.NO_EXPIRY);
+        }
+        long untilMs = 1_000 * (expires.longValue() + options.leewaySeconds());
         Object subject = Objects.requireNonNullElseGet(claims.getValue("sub"), () -> Tokens.hash(token));
         boolean isNamed = subject instanceof Number || (claims.getValue("sub") instanceof String sub && !sub.isEmpty());
         return new AccessControl.Grant("jwt " + subject, rights, untilMs, source, isNamed ? "jwt:" + subject : null);

@@ -25,18 +25,6 @@ public record JwtOptions(
     /** Leaves a check out on purpose. */
     static final String ANY = "any";
 
-    /** A warning if a check is left out, maybe by mistake; else empty. The keys at a URL often sign for many tenants and services. */
-    String warning() {
-        if (!isDownloaded() || (issuer != null && audience != null)) {
-            return "";
-        }
-        String unset = issuer != null
-                ? "auth.jwt.audience"
-                : audience != null ? "auth.jwt.issuer" : "auth.jwt.issuer and auth.jwt.audience";
-        return "auth.jwt: tokens that the same keys sign for other tenants or services are valid here; set " + unset
-                + ", if need be to '" + ANY + "'";
-    }
-
     boolean isDownloaded() {
         return !"file".equals(keys.getScheme());
     }

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The rights of a token.
+ * The rights of a token. {@link Reach} says which streams a prefix covers.
  *
- * @param read prefixes of the names of streams that may be read; an empty prefix means all streams
+ * @param read prefixes of the names of streams that may be read
  * @param append prefixes of the names of streams that may only be appended to; see {@link Right#APPEND}
  * @param write prefixes of the names of streams that may be appended to, created and finished
  * @param consume prefixes of the names of streams whose groups may be used; these streams may be read too
@@ -23,7 +23,7 @@ public record Rights(
         List<String> manage,
         boolean admin,
         boolean metrics) {
-    static final Rights ALL = new Rights(List.of(""), List.of(""), true, true);
+    static final Rights ALL = new Rights(List.of(Reach.ALL), List.of(Reach.ALL), true, true);
     static final Rights NONE = new Rights(List.of(), List.of(), false, false);
 
     public Rights {
@@ -58,6 +58,13 @@ public record Rights(
     /** True if nothing is allowed. */
     public boolean isEmpty() {
         return equals(NONE);
+    }
+
+    /** The prefixes of all rights. */
+    public Stream<String> prefixes() {
+        return Stream.of(read, append, write, consume, manage)
+                .flatMap(List::stream)
+                .distinct();
     }
 
     List<String> readable() {
@@ -95,7 +102,7 @@ public record Rights(
 
     private static boolean covers(List<String> prefixes, StreamName name) {
         for (String prefix : prefixes) {
-            if (name.value().startsWith(prefix)) {
+            if (Reach.covers(prefix, name.value())) {
                 return true;
             }
         }

@@ -19,9 +19,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
@@ -46,9 +48,12 @@ final class Tokens {
 
     static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
     static final List<String> FIELDS =
-            List.of("sha256", "read", "append", "write", "consume", "manage", "admin", "metrics", "expires");
+            List.of("sha256", "read", "append", "write", "consume", "manage", "admin", "metrics", "expires", "syntax");
     /** Beginning of our tokens, by which scanners find one that was committed by mistake. */
     private static final String PREFIX = "tdm_";
+
+    /** Marks an entry whose prefixes mean what {@link Reach} says. A server that takes them literally refuses it. */
+    private static final String SYNTAX = "syntax: 2";
 
     private static final String MERGE = "<<";
     private static final int MERGES_MAX = 8;
@@ -59,8 +64,21 @@ final class Tokens {
      *
      * @param sha256 hash of the token, in hexadecimal
      * @param expiresMs time from which on the token isn't valid; {@link #NEVER} if it doesn't expire
+     * @param changes without {@code syntax: 2}, the reach of each prefix that doesn't count literally
      */
-    record Entry(String name, String sha256, Rights rights, long expiresMs) {}
+    record Entry(String name, String sha256, Rights rights, long expiresMs, List<String> changes) {
+        Entry(String name, String sha256, Rights rights, long expiresMs) {
+            this(name, sha256, rights, expiresMs, List.of());
+        }
+
+        /** A sentence for the operator if the entry may reach other streams than it was written for. */
+        Optional<String> changedReach() {
+            return changes.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(Problem.visible("token '" + name + "' has another reach than before 0.8.0: "
+                            + String.join("; ", changes) + ". Add '" + SYNTAX + "' to its entry once that is right"));
+        }
+    }
 
     private final Map<String, Entry> byHash = new HashMap<>();
 
@@ -143,7 +161,16 @@ final class Tokens {
                 prefixes(fields, "manage"),
                 flag(fields, "admin"),
                 flag(fields, "metrics"));
-        return new Entry(span.name(), hash, rights, expires(fields.get("expires")));
+        boolean isMarked = !isAbsent(fields.get("syntax"));
+        if (isMarked && !plain(fields.get("syntax")).equals("2")) {
+            throw new IllegalArgumentException("syntax must be 2");
+        }
+        List<String> changes = Stream.of("read", "append", "write", "consume", "manage")
+                .flatMap(right -> isMarked ? Stream.empty() : asWritten(fields, right).stream())
+                .distinct()
+                .flatMap(prefix -> Reach.unlessLiteral(prefix).stream())
+                .toList();
+        return new Entry(span.name(), hash, rights, expires(fields.get("expires")), changes);
     }
 
     /** The fields of an entry, with those that {@code <<: *other} takes from another one. */
@@ -173,7 +200,14 @@ final class Tokens {
         return value == null || value.getTag().equals(Tag.NULL);
     }
 
+    /** In this file alone, an empty prefix means all streams. */
     private static List<String> prefixes(Map<String, Node> fields, String field) {
+        return asWritten(fields, field).stream()
+                .map(prefix -> prefix.isEmpty() ? Reach.ALL : prefix)
+                .toList();
+    }
+
+    private static List<String> asWritten(Map<String, Node> fields, String field) {
         Node value = fields.get(field);
         if (isAbsent(value)) {
             return List.of();
@@ -233,7 +267,9 @@ final class Tokens {
         text.append(rights.manage().isEmpty() ? "" : ", manage: " + list(rights.manage()));
         text.append(rights.admin() ? ", admin: true" : "").append(rights.metrics() ? ", metrics: true" : "");
         text.append(entry.expiresMs() == NEVER ? "" : ", expires: \"" + Instant.ofEpochMilli(entry.expiresMs()) + "\"");
-        return text.append("}").toString();
+        boolean needsMark =
+                rights.prefixes().anyMatch(prefix -> Reach.unlessLiteral(prefix).isPresent());
+        return text.append(needsMark ? ", " + SYNTAX : "").append("}").toString();
     }
 
     private static String list(List<String> prefixes) {

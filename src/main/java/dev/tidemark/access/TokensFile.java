@@ -28,7 +28,7 @@ import java.util.function.UnaryOperator;
 public final class TokensFile {
     private static final String HEAD = """
         # Tokens of Tidemark, one entry each: NAME: {sha256: "…", read: ["PREFIX"], write: ["PREFIX"], consume: ["PREFIX"],
-        # admin: true, metrics: true, expires: "2027-03-01T00:00:00Z"}. The prefix "" means all streams. A running server reads
+        # admin: true, metrics: true, expires: "2027-03-01T00:00:00Z"}. The prefix "*" means all streams. A running server reads
         # this file again when it changes. `tidemark token create` and `revoke` write it.
         """;
 
@@ -41,6 +41,13 @@ public final class TokensFile {
     /** A token of the file, without its secret. */
     public record Listed(String name, Rights rights, long expiresMs) {}
 
+    /** A sentence for each token that may reach other streams than it was written for. */
+    public List<String> changedReaches() {
+        return Tokens.parse(text().text(), reason -> {}).stream()
+                .flatMap(entry -> entry.changedReach().stream())
+                .toList();
+    }
+
     /** All good tokens of the file. {@code leftOut} gets a sentence for each other entry. */
     public List<Listed> list(Consumer<String> leftOut) {
         return Tokens.parse(text().text(), leftOut).stream()
@@ -52,12 +59,15 @@ public final class TokensFile {
      * Adds a token and returns its text, which is kept nowhere.
      *
      * @param expiresMs time from which on it isn't valid; {@link Long#MAX_VALUE} if it doesn't expire
-     * @throws IllegalArgumentException if the name can't be used or is there already
+     * @throws IllegalArgumentException if the name can't be used or is there already, or a prefix is empty
      */
     public String create(String name, Rights rights, long expiresMs) {
         if (!Tokens.NAME.matcher(name).matches()) {
             throw new IllegalArgumentException(
                     "a token's name has 1 to 64 of A-Z a-z 0-9 . _ -, and begins with a letter or digit");
+        }
+        if (rights.prefixes().anyMatch(String::isEmpty)) {
+            throw new IllegalArgumentException("a prefix is empty; for all streams, write '" + Reach.ALL + "'");
         }
         String token = Tokens.random(new SecureRandom());
         String entry = Tokens.written(new Tokens.Entry(name, Tokens.hash(token), rights, expiresMs));

@@ -1,8 +1,8 @@
 package dev.tidemark.cli;
 
+import dev.tidemark.access.Reach;
 import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
-import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.event.id.Problem;
@@ -22,7 +22,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -72,7 +71,7 @@ final class TokenCommand implements Runnable {
                             names = "--read",
                             paramLabel = "PREFIX",
                             description =
-                                    "Allow reading streams whose names begin with this prefix; '' for all. May be repeated.")
+                                    "Allow reading these streams: NAME with all below NAME/, a FOLDER/, a BEGINNING*, or '*' for all. May be repeated.")
                     @Nullable
                     List<String> read,
             @Option(
@@ -118,10 +117,6 @@ final class TokenCommand implements Runnable {
         terminal.print(token + "\n");
         terminal.flush();
         terminal.note("this is the only time that the token of '" + name + "' is shown");
-        Stream.of(orNone(read), orNone(append), orNone(write), orNone(consume), orNone(manage))
-                .flatMap(List::stream)
-                .distinct()
-                .forEach(prefix -> CollectionHint.ofPattern(prefix).ifPresent(terminal::note));
     }
 
     private static List<String> orNone(@Nullable List<String> prefixes) {
@@ -155,15 +150,15 @@ final class TokenCommand implements Runnable {
                     + "\n");
         }
         terminal.flush();
+        edit(TokensFile::changedReaches).forEach(terminal::note);
         if (!leftOut.isEmpty()) {
             leftOut.forEach(terminal::note);
             throw CommandFailure.refused("the list isn't whole: a server refuses the tokens that are left out");
         }
     }
 
-    /** Describes a list of prefixes. The empty prefix stands for all streams. */
     private static String names(Collection<String> beginnings) {
-        return beginnings.contains("") ? "all streams" : beginnings.toString();
+        return beginnings.contains(Reach.ALL) ? "all streams" : beginnings.toString();
     }
 
     @Command(description = "Revoke a token. Its subscriptions end within seconds.", mixinStandardHelpOptions = true)

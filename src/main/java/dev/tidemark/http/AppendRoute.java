@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpMetrics;
+import dev.tidemark.http.exchange.LifetimeRight;
 import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.ingest.AppendRequest;
@@ -71,6 +72,7 @@ final class AppendRoute {
                 names == null ? null : BodyOptions.keep(names, eventHeaders, exchange.request.headers()));
         int member = (int) parameters.number("member", exchange.member, 0, Setting.STRIPES_MAX - 1);
         LifeOptions life = LifeOptions.of(parameters::text);
+        LifetimeRight.of(exchange, life.lifetimes()).accept(name);
         exchange.body.collect("limits.body_bytes", limits.bodyBytesMax(), (body, share) -> {
             AppendRequest request = new AppendRequest(
                     name,

@@ -2,6 +2,7 @@ package dev.tidemark.http;
 
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.settings.StreamRule;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param webSocketCompression true if events are compressed for WebSocket clients that offer it
  * @param tls certificates; null for plain HTTP
  * @param timeouts time limits
- * @param noStore true if browsers may keep no copy of a read of the Durable Streams protocol
+ * @param streamRules the rules for new streams, whose lifetimes only a manager may shorten
  * @param eventHeaders names of the request headers that an append may store
  */
 public record HttpOptions(
@@ -32,7 +33,7 @@ public record HttpOptions(
         boolean webSocketCompression,
         @Nullable Certificates tls,
         Timeouts timeouts,
-        boolean noStore,
+        List<StreamRule> streamRules,
         List<String> eventHeaders) {
     public static final int REQUEST_LINE_BYTES_MAX = 4096;
     /** Longest WebSocket message that a client may send. */
@@ -60,7 +61,7 @@ public record HttpOptions(
                 webSocketCompression,
                 encrypted && tls != null ? new Certificates(tls.certificate(), tls.key(), null) : null,
                 timeouts,
-                noStore,
+                streamRules,
                 eventHeaders);
     }
 

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpMetrics;
+import dev.tidemark.http.exchange.LifetimeRight;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.http.json.JsonOut;
@@ -23,6 +24,7 @@ import io.vertx.core.http.HttpHeaders;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** {@code POST /v1/events}: appends to many streams. Status 200 or 201 means that all parts are stored, because many senders check only the status. */
@@ -53,11 +55,15 @@ final class ManyRoute {
 
     void handle(Exchange exchange) {
         checkWriter(exchange);
-        Function<StreamName, Sender> senders = exchange.senders();
         Parameters parameters = Parameters.of(exchange.target.query(), PARAMETERS);
         boolean rescueLate = parameters.choice("late", "", "rescue").equals("rescue");
         boolean ids = parameters.flag("ids", false);
         LifeOptions life = LifeOptions.of(parameters::text);
+        Consumer<StreamName> lifetimeRight = LifetimeRight.of(exchange, life.lifetimes());
+        Function<StreamName, Sender> senders = exchange.senders().compose(stream -> {
+            lifetimeRight.accept(stream);
+            return stream;
+        });
         for (String condition : CONDITIONS) {
             if (exchange.request.headers().contains(condition)) {
                 throw Problem.badParameter(

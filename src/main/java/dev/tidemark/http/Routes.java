@@ -112,6 +112,7 @@ final class Routes {
                 exchange -> AllGroups.list(exchange, backend.groupOverview(), clock),
                 HttpMethod.GET,
                 HttpMethod.HEAD);
+        at("caller", "/v1/caller", CallerRoute::handle, HttpMethod.GET, HttpMethod.HEAD);
         at("live", "/health/live", server::live, HttpMethod.GET, HttpMethod.HEAD);
         at("ready", "/health/ready", server::ready, HttpMethod.GET, HttpMethod.HEAD);
         at("settled", "/health/settled", server::settled, HttpMethod.GET, HttpMethod.HEAD);

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.id.NamePrefix;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -42,8 +43,8 @@ public record JournalDirectory(StreamDirectory streams) {
             String wanted = StreamName.journalPrefix(prefix);
             // A journal's name is a reserved prefix plus its stream's name. Begin at the prefix or at `after`,
             // whichever sorts later.
-            String from = prefix.compareTo(after) > 0 ? wanted : StreamName.journalPrefix(after);
-            Predicate<@Nullable String> isWanted = name -> name != null && name.startsWith(wanted);
+            String from = prefix.compareTo(after) > 0 ? NamePrefix.lowest(wanted) : StreamName.journalPrefix(after);
+            Predicate<@Nullable String> isWanted = name -> name != null && NamePrefix.selects(wanted, name);
             Predicate<String> isNew = name -> !name.equals(StreamName.journalPrefix(after));
             IdleStreams idle = streams.idle;
             // Two lists have journals: that of the young ones, which may be idle, and that of the awake ones. A journal

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.id.NamePrefix;
 import dev.tidemark.event.id.StreamName;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -55,7 +56,7 @@ final class PrefixCounts {
 
     private void add(StreamName name, int difference) {
         if (!counts.isEmpty() && isListed(name)) {
-            counts.replaceAll((prefix, count) -> name.value().startsWith(prefix) ? count + difference : count);
+            counts.replaceAll((prefix, count) -> NamePrefix.selects(prefix, name.value()) ? count + difference : count);
         }
     }
 
@@ -69,7 +70,7 @@ final class PrefixCounts {
         for (String prefix : StreamList.widest(prefixes)) {
             sum += settled(prefix)
                     + changing.keySet().stream()
-                            .filter(name -> name.startsWith(prefix) && isListed(new StreamName(name)))
+                            .filter(name -> NamePrefix.selects(prefix, name) && isListed(new StreamName(name)))
                             .count();
         }
         return sum;

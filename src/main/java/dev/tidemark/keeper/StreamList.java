@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.id.NamePrefix;
 import dev.tidemark.event.settings.Membership;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,7 +32,7 @@ final class StreamList extends Spliterators.AbstractSpliterator<String> {
         super(Long.MAX_VALUE, ORDERED);
         this.directory = directory;
         this.prefix = prefix;
-        String first = Collections.max(List.of(prefix, from, FIRST_NAME));
+        String first = Collections.max(List.of(NamePrefix.lowest(prefix), from, FIRST_NAME));
         idle = directory.idle;
         young = idle == null ? Collections.emptyIterator() : idle.namesFrom(first);
         nextYoung = young.hasNext() ? young.next() : null;
@@ -64,7 +65,7 @@ final class StreamList extends Spliterators.AbstractSpliterator<String> {
             String name = nextYoung == null || (nextAwake != null && nextAwake.compareTo(nextYoung) < 0)
                     ? nextAwake
                     : nextYoung;
-            if (name == null || !name.startsWith(prefix)) {
+            if (name == null || !NamePrefix.selects(prefix, name)) {
                 return false;
             }
             boolean isYoung = name.equals(nextYoung);

@@ -2,6 +2,7 @@ package dev.tidemark.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,18 +23,18 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tokens and keys that change, or can't be read, while the server runs. */
 class AccessControlTest {
     private static final Issuer OLD = Issuer.of("old", "EC", 256);
     private static final Issuer NEW = Issuer.of("new", "EC", 256);
-    private static final JsonObject CLAIMS = JsonObject.of("scope", "read:");
+    private static final JsonObject CLAIMS = JsonObject.of("scope", "read:*", "exp", Issuer.LATE);
 
     private final Vertx vertx = Vertx.vertx();
     private final AtomicInteger downloads = new AtomicInteger();
@@ -58,10 +59,6 @@ class AccessControlTest {
     }
 
     private AccessControl withIssuer() {
-        return withIssuer("any", "any");
-    }
-
-    private AccessControl withIssuer(@Nullable String name, @Nullable String audience) {
         HttpServer issuer = vertx.createHttpServer()
                 .requestHandler(request -> {
                     Consumer<HttpServerResponse> now = answer;
@@ -71,7 +68,7 @@ class AccessControlTest {
                 .listen(0, "127.0.0.1")
                 .await();
         URI url = URI.create("http://127.0.0.1:" + issuer.actualPort() + "/certs?key=hunter2");
-        return new AccessControl(null, new JwtOptions(url, name, audience, 0, "scope", "", false), vertx, clock);
+        return new AccessControl(null, new JwtOptions(url, "any", "any", 0, "scope", "", false), vertx, clock);
     }
 
     private void pass(int more) {
@@ -126,7 +123,8 @@ class AccessControlTest {
                 access,
                 () -> access.warnings()
                         .toString()
-                        .contains("/certs can't be used: the answer has status 503; the old keys are still valid"));
+                        .contains(
+                                "/certs can't be used: the answer has status 503; after a day, JSON Web Tokens get 503"));
 
         answer = response -> response.setChunked(true).write(" ".repeat(2 * KeySetDownload.BYTES_MAX));
         pass(KeySetDownload.PAUSE_SECONDS_MIN);
@@ -154,7 +152,7 @@ class AccessControlTest {
 
         caller.require(Right.CONSUME, jobs);
         caller.require(Right.READ, jobs);
-        assertEquals(List.of("logs", "jobs/"), caller.readable());
+        assertEquals(List.of("logs", "jobs/"), caller.readRights());
         assertThrows(Problem.class, () -> caller.require(Right.WRITE, jobs));
         assertThrows(Problem.class, () -> caller.require(Right.ADMIN, jobs));
         assertEquals(
@@ -174,7 +172,7 @@ class AccessControlTest {
         assertEquals(
                 List.of(
                         "auth.tokens_file: " + file
-                                + " can't be used: it isn't valid UTF-8 in line 1; save it as UTF-8; the old tokens are still valid, also revoked ones"),
+                                + " can't be used: it isn't valid UTF-8 in line 1; save it as UTF-8; after a minute, its tokens get 503"),
                 access.warnings());
 
         Files.writeString(file, "b: {sha256: &self [[*self]]}\n" + "# left\n".repeat(20_000));
@@ -189,13 +187,69 @@ class AccessControlTest {
         assertTrue(access.warnings().toString().contains("line 3 is left out"), access.warnings()::toString);
     }
 
+    private static Problem.Kind refusal(Caller caller) {
+        return assertThrows(Problem.class, caller::requireKnown).kind();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"tokens.yaml, true", "tokens.yaml, false", "keys.json, true", "keys.json, false"})
+    void aMinuteAfterItsFileIsGoneOrBrokenATokenIsSuspended(String spoiled, boolean isGone, @TempDir Path dir)
+            throws Exception {
+        Path tokens = dir.resolve("tokens.yaml");
+        String ours = new TokensFile(tokens).create("a", Rights.ALL, Tokens.NEVER);
+        URI keys = Files.writeString(dir.resolve("keys.json"), Issuer.set(OLD.jwk()))
+                .toUri();
+        AccessControl access =
+                new AccessControl(tokens, new JwtOptions(keys, null, null, 0, "scope", "", false), vertx, clock);
+        List<Caller> callers = List.of(access.caller(ours), access.caller(OLD.token("ES256", CLAIMS)));
+        Caller hit = callers.get(spoiled.equals("tokens.yaml") ? 0 : 1);
+        Path file = dir.resolve(spoiled);
+        byte[] whole = Files.readAllBytes(file);
+
+        for (int outage = 0; outage < 2; outage++) {
+            Files.delete(file);
+            if (!isGone) {
+                Files.write(file, new byte[] {'#', (byte) 0xff});
+            }
+            access.reload();
+            pass(59);
+            access.reload();
+            assertTrue(hit.isKnown());
+
+            Object version = access.version();
+            pass(1);
+            access.reload();
+            assertNotSame(version, access.version());
+            assertEquals(Problem.Kind.UNAVAILABLE, refusal(hit));
+            assertEquals(1, callers.stream().filter(Caller::isKnown).count());
+            assertTrue(access.caller(access.ownToken).isAdmin());
+            assertEquals(Problem.Kind.UNAUTHORIZED, refusal(access.caller("unknown")));
+
+            Files.write(file, whole);
+            access.reload();
+            assertTrue(hit.isKnown());
+        }
+    }
+
     @Test
-    void aKeySetByUrlWarnsOfEachCheckThatIsNotSet() throws Exception {
-        AccessControl unchecked = withIssuer(null, null);
-        assertTrue(unchecked.caller(OLD.token("ES256", CLAIMS)).isKnown());
-        assertTrue(unchecked.warnings().toString().contains("set auth.jwt.issuer and auth.jwt.audience,"));
-        assertTrue(withIssuer("any", null).warnings().toString().contains("set auth.jwt.audience,"));
-        assertEquals(List.of(), withIssuer("https://i/", "us").warnings());
+    void theKeysOfAnIssuerThatFailsStayForADay() throws Exception {
+        AccessControl access = withIssuer();
+        Caller caller = access.caller(OLD.token("ES256", CLAIMS));
+        answer = response -> response.setStatusCode(503).end();
+        pass(KeySetDownload.REFRESH_SECONDS);
+        lookUntil(access, () -> !access.warnings().isEmpty());
+        pass(86_399);
+        access.reload();
+        assertTrue(caller.isKnown());
+        pass(1);
+        access.reload();
+        assertEquals(Problem.Kind.UNAVAILABLE, refusal(caller));
+
+        answer = response -> response.end(Issuer.set(OLD.jwk()));
+        lookUntil(access, () -> {
+            pass(1);
+            return caller.isKnown();
+        });
     }
 
     @ParameterizedTest

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.FakeClock;
+import dev.tidemark.event.id.NamePrefix;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Vertx;
@@ -57,7 +58,8 @@ class CallerTest {
     }
 
     private Caller ofJwt(JsonObject claims) {
-        return access.caller(assertDoesNotThrow(() -> ISSUER.token("ES256", claims)));
+        JsonObject expiring = JsonObject.of("exp", Issuer.LATE).mergeIn(claims);
+        return access.caller(assertDoesNotThrow(() -> ISSUER.token("ES256", expiring)));
     }
 
     private Caller ofFile(String name, String scopes, long expiresMs) throws IOException {
@@ -125,7 +127,9 @@ class CallerTest {
                     + (caller.mayManage(ROOM) ? "manager " : "")
                     + (caller.isAdmin() ? "admin" : "");
             assertEquals(roles, found.strip());
-            assertEquals(caller.mayRead(ROOM), caller.readable().stream().anyMatch(ROOM.value()::startsWith));
+            assertEquals(
+                    caller.mayRead(ROOM),
+                    caller.readable().stream().anyMatch(prefix -> NamePrefix.selects(prefix, ROOM.value())));
         }
     }
 
@@ -155,14 +159,15 @@ class CallerTest {
 
     @Test
     void theSenderIsTheTokensNameOrSubject() throws IOException {
-        Caller device = ofFile("device", "append:", Tokens.NEVER);
+        Caller device = ofFile("device", "append:*", Tokens.NEVER);
         assertEquals(List.of("device", "token:device"), List.of(device.name(), device.sender()));
         assertEquals(
                 "jwt:token:device",
-                ofJwt(JsonObject.of("sub", "token:device", "scope", "append:")).sender());
-        assertEquals("jwt:7", ofJwt(JsonObject.of("sub", 7, "scope", "append:")).sender());
+                ofJwt(JsonObject.of("sub", "token:device", "scope", "append:*")).sender());
+        assertEquals(
+                "jwt:7", ofJwt(JsonObject.of("sub", 7, "scope", "append:*")).sender());
         for (Object subject : Arrays.asList(null, "", true, JsonArray.of("ada"))) {
-            Caller unnamed = ofJwt(JsonObject.of("sub", subject, "scope", "append:"));
+            Caller unnamed = ofJwt(JsonObject.of("sub", subject, "scope", "append:*"));
             assertNull(unnamed.sender());
             assertNotEquals("ok", outcome(() -> unnamed.require(Right.APPEND, ROOM)));
         }
@@ -170,7 +175,7 @@ class CallerTest {
 
     @Test
     void rightsEndInTheMillisecondOfTheExpiry() throws IOException {
-        Caller caller = ofFile("brief", "read:", clock.wallMs() + 5_000);
+        Caller caller = ofFile("brief", "read:*", clock.wallMs() + 5_000);
         clock.advanceMs(4_999);
         assertTrue(caller.isKnown());
         assertEquals(1_000_000, caller.validNs());
@@ -181,7 +186,7 @@ class CallerTest {
     @Test
     void aJsonWebTokenLastsForItsLeeway() {
         long expiresS = 4_000_000_000L;
-        Caller caller = ofJwt(JsonObject.of("exp", expiresS, "scope", "read:"));
+        Caller caller = ofJwt(JsonObject.of("exp", expiresS, "scope", "read:*"));
         assertEquals(TimeUnit.MILLISECONDS.toNanos((expiresS + 30) * 1_000 - clock.wallMs()), caller.validNs());
     }
 

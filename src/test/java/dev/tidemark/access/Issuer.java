@@ -16,6 +16,9 @@ import java.util.Base64;
 
 /** Signs JSON Web Tokens with nothing but the JDK. */
 record Issuer(String kid, KeyPair pair) {
+    /** An {@code exp} that no test reaches. */
+    static final long LATE = 4_000_000_000L;
+
     static Issuer of(String kid, String type, int bits) {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance(type);

@@ -40,7 +40,7 @@ class JwtKeysTest {
     }
 
     private static JsonObject claims() {
-        return JsonObject.of("iss", "https://i/", "aud", "us", "tidemark", "admin");
+        return JsonObject.of("iss", "https://i/", "aud", "us", "exp", Issuer.LATE, "tidemark", "admin");
     }
 
     private void assertTaken(String keys, Issuer issuer, String algorithm) throws Exception {
@@ -52,6 +52,16 @@ class JwtKeysTest {
 
     private Refusal refusal(JwtKeys keys, String token) {
         return assertThrows(JwtKeys.RefusedException.class, () -> keys.find(token, this)).refusal;
+    }
+
+    @Test
+    void aTokenThatWouldNeverExpireIsRefused() throws Exception {
+        JwtKeys keys = new JwtKeys(vertx, OPTIONS, Issuer.set(RSA.jwk()));
+        JsonObject without = claims();
+        without.remove("exp");
+        for (JsonObject claims : List.of(without, claims().put("exp", Issuer.LATE * 1_000))) {
+            assertEquals(Refusal.NO_EXPIRY, refusal(keys, RSA.token("RS256", claims)));
+        }
     }
 
     @Test

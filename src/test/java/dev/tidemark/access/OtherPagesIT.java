@@ -25,6 +25,8 @@ class OtherPagesIT {
     static final RunningServer SERVER = new RunningServer(Map.of(
             "TIDEMARK_HTTP_ALLOWED_ORIGINS",
             ALLOWED + ",http://other.example:8080",
+            "TIDEMARK_INSECURE",
+            "true",
             "TIDEMARK_HTTP_HOSTS",
             "log.example.org"));
 

@@ -26,13 +26,48 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TokensFileTest {
     private static final Rights RIGHTS =
-            new Rights(List.of("a \"b\\", ""), List.of("größe: [x]"), List.of("jobs/"), false, true);
+            new Rights(List.of("a \"b\\", "*"), List.of("größe: [x]"), List.of("jobs/"), false, true);
 
     @TempDir
     Path dir;
 
     private List<String> names(TokensFile tokens) {
         return tokens.list(reason -> {}).stream().map(TokensFile.Listed::name).toList();
+    }
+
+    @Test
+    void onlyTokensThatMayHaveAnotherReachAreNamed() throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String entry : List.of(
+                "word read: [rooms/7]",
+                "star write: ['jobs/*'], manage: ['*']",
+                "folder read: [rooms/, orders-]",
+                "empty read: ['']",
+                "checked read: [rooms/7], syntax: 2")) {
+            String[] parts = entry.split(" ", 2);
+            text.append("%s: {sha256: '%s', %s}\n".formatted(parts[0], Tokens.hash(parts[0]), parts[1]));
+        }
+        TokensFile tokens = new TokensFile(Files.writeString(dir.resolve("tokens.yaml"), text));
+        tokens.create("new", new Rights(List.of("rooms/7", "a*"), List.of("*"), false, false), Tokens.NEVER);
+
+        assertEquals(
+                List.of(
+                        "token 'word' has another reach than before 0.8.0: 'rooms/7' now covers only that stream and"
+                                + " 'rooms/7/…', unless you write 'rooms/7*'. Add 'syntax: 2' to its entry once that is right",
+                        "token 'star' has another reach than before 0.8.0: 'jobs/*' now covers all streams that begin with"
+                                + " 'jobs/'; '*' now covers all streams. Add 'syntax: 2' to its entry once that is right"),
+                tokens.changedReaches());
+    }
+
+    @Test
+    void anEmptyPrefixCreatesNoToken() {
+        TokensFile tokens = new TokensFile(dir.resolve("tokens.yaml"));
+        Rights empty = new Rights(List.of("a/"), List.of(""), false, false);
+        assertEquals(
+                "a prefix is empty; for all streams, write '*'",
+                assertThrows(IllegalArgumentException.class, () -> tokens.create("a", empty, Tokens.NEVER))
+                        .getMessage());
+        assertEquals(List.of(), names(tokens));
     }
 
     @Test
@@ -77,7 +112,7 @@ class TokensFileTest {
             for (String name : List.of("a", "b", "c")) {
                 int from = file.length();
                 List<String> prefixes = IntStream.range(0, 1 + random.nextInt(linesMax))
-                        .mapToObj(i -> "p" + i)
+                        .mapToObj(i -> "p" + i + "/")
                         .toList();
                 entries.add(new Tokens.Entry(
                         name, Tokens.hash(name), new Rights(prefixes, List.of(), false, false), Tokens.NEVER));
@@ -198,7 +233,7 @@ class TokensFileTest {
         List<Tokens.Entry> read = parse("# all\n" + bad.replace("HASH", Tokens.hash("bad")) + "\n" + good);
         assertEquals(
                 List.of(new Tokens.Entry(
-                        "good", Tokens.hash("t"), new Rights(List.of(""), List.of(), false, false), Tokens.NEVER)),
+                        "good", Tokens.hash("t"), new Rights(List.of("*"), List.of(), false, false), Tokens.NEVER)),
                 read.stream().filter(entry -> !entry.name().equals("bad")).toList());
         assertTrue(read.stream().noneMatch(entry -> entry.rights().admin()));
     }
@@ -210,12 +245,12 @@ class TokensFileTest {
     @ParameterizedTest
     @ValueSource(strings = {"<<: *a, OWN", "OWN, <<: *a"})
     void anEntrysOwnFieldsOutrankThoseThatItMerges(String fields) {
-        String own = "sha256: " + Tokens.hash("b") + ", admin: false, write: [b]";
-        String text = "a: &a {sha256: " + Tokens.hash("a") + ", admin: true, read: [x], write: ['']}\nb: {"
+        String own = "sha256: " + Tokens.hash("b") + ", admin: false, write: [b/]";
+        String text = "a: &a {sha256: " + Tokens.hash("a") + ", admin: true, read: [x/], write: ['']}\nb: {"
                 + fields.replace("OWN", own) + "}\n";
         assertEquals(
                 new Tokens.Entry(
-                        "b", Tokens.hash("b"), new Rights(List.of("x"), List.of("b"), false, false), Tokens.NEVER),
+                        "b", Tokens.hash("b"), new Rights(List.of("x/"), List.of("b/"), false, false), Tokens.NEVER),
                 parse(text).get(1));
     }
 

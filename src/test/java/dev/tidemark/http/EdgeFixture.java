@@ -197,7 +197,7 @@ final class EdgeFixture implements AutoCloseable {
                 false,
                 null,
                 timeouts,
-                false,
+                List.of(),
                 List.of());
     }
 

@@ -672,7 +672,7 @@ class FollowIT {
                 true,
                 null,
                 EdgeFixture.SHORT,
-                false,
+                List.of(),
                 List.of());
         try (EdgeFixture compressing = new EdgeFixture(options).paused()) {
             FakeStream stream = compressing.reads.stream("s").withNumbers(100, 2_000);

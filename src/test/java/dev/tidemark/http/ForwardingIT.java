@@ -59,7 +59,7 @@ class ForwardingIT {
                             true,
                             null,
                             HttpOptions.Timeouts.DEFAULT,
-                            false,
+                            List.of(),
                             List.of()),
                     64L << 20,
                     1_000,

@@ -38,7 +38,7 @@ final class CatchUp {
 
     private static final int PAGE_BYTES = 256 << 10;
 
-    /** Clients must revalidate a cached copy at each use, because a stream may be deleted, or a token revoked. */
+    /** Clients must revalidate a cached copy at each use, because a stream may be deleted. With a token, they keep none. */
     private static final CharSequence REVALIDATE = HttpHeaders.createOptimized("private, no-cache");
 
     private final Exchange exchange;
@@ -57,7 +57,7 @@ final class CatchUp {
     private CatchUp(LiveRead.Request asked, long enoughBytes, Lease room) {
         exchange = asked.exchange();
         reader = asked.reader();
-        caching = asked.options().noStore() ? "no-store" : REVALIDATE;
+        caching = exchange.request.headers().contains(HttpHeaders.AUTHORIZATION) ? "no-store" : REVALIDATE;
         this.enoughBytes = enoughBytes;
         this.room = room;
         start = reader.offset();

@@ -5,10 +5,12 @@ import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Units;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpMetrics;
+import dev.tidemark.http.exchange.LifetimeRight;
 import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.DurableRequest;
@@ -132,6 +134,8 @@ public final class DurableRoutes {
         }
         DurableWrites.Lifetime lifetime = DurableHeaders.lifetime(
                 exchange.onlyHeader(DurableHeaders.TTL), exchange.onlyHeader(DurableHeaders.EXPIRES_AT));
+        long untilEndMs = lifetime.atMs() == Units.NONE ? Units.NONE : lifetime.atMs() - exchange.wallMs();
+        LifetimeRight.of(exchange, Math.min(lifetime.unusedMs(), untilEndMs)).accept(name);
         boolean byManager = exchange.caller().mayManage(name);
         withBody(
                 exchange,

@@ -201,7 +201,7 @@ public final class Commands {
         Command command = find(request);
         command.check(request.count());
         if (!reply.client.isKnown() && !FOR_ALL.contains(command.name()) && !reply.addsInTransaction()) {
-            throw ErrorReply.noAuth();
+            reply.client.requireKnown();
         }
         Transaction open = reply.client.transaction;
         if (open != null && !NEVER_QUEUED.contains(command.name())) {

@@ -66,6 +66,11 @@ public final class Client {
         return caller.isKnown();
     }
 
+    /** See {@link Caller#requireKnown}. */
+    public void requireKnown() {
+        caller.requireKnown();
+    }
+
     /** True if there is a stream that the client may append to. */
     boolean isWriter() {
         return caller.isWriter();
@@ -88,9 +93,10 @@ public final class Client {
      */
     public void authenticate(String token) {
         Caller shown = access.caller(token);
-        if (!shown.isKnown()) {
+        if (!shown.isKnown() && !shown.isSuspended()) {
             throw new ErrorReply("WRONGPASS invalid username-password pair or user is disabled.");
         }
+        shown.requireKnown();
         caller = shown;
     }
 

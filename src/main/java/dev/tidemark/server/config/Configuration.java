@@ -10,6 +10,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -45,11 +46,11 @@ public record Configuration(
     public Configuration {
         values = Map.copyOf(values);
         String host = String.valueOf(values.get(ConfigurationKey.HTTP_HOST));
-        if (isOpen(values) && !Boolean.TRUE.equals(values.get(ConfigurationKey.INSECURE)) && !isLoopback(host)) {
-            throw new ConfigurationException("http.host: '" + host
-                    + "' isn't a loopback address and there is no authentication; allowed is 127.0.0.1, ::1 or localhost,"
-                    + " any address with auth.tokens_file or auth.jwt, or insecure: true (--insecure) if everyone who"
-                    + " reaches the port may read, write and delete");
+        if (isOpen(values) && !Boolean.TRUE.equals(values.get(ConfigurationKey.INSECURE))) {
+            checkLoopback("http.host", host);
+            if (values.get(ConfigurationKey.HTTP_HOSTS) instanceof List<?> names) {
+                names.forEach(name -> checkLoopback("http.hosts", withoutPort(String.valueOf(name))));
+            }
         }
         boolean hasKey = isSet(values, ConfigurationKey.HTTP_TLS_KEY);
         if (isSet(values, ConfigurationKey.HTTP_TLS_CERTIFICATE) != hasKey) {
@@ -79,6 +80,31 @@ public record Configuration(
         }
         if (isSet(values, ConfigurationKey.AUTH_JWT_JWKS) && isSet(values, ConfigurationKey.AUTH_JWT_KEY)) {
             throw new ConfigurationException("auth.jwt: jwks and key are both there; allowed is one of them");
+        }
+        if (ValueForm.isUrl(String.valueOf(values.get(ConfigurationKey.AUTH_JWT_JWKS)))) {
+            checkNamed(values, ConfigurationKey.AUTH_JWT_ISSUER);
+            checkNamed(values, ConfigurationKey.AUTH_JWT_AUDIENCE);
+        }
+    }
+
+    private static void checkLoopback(String key, String host) {
+        if (!isLoopback(host)) {
+            throw new ConfigurationException(key + ": '" + host
+                    + "' isn't a loopback address and there is no authentication; allowed is 127.0.0.1, ::1 or localhost,"
+                    + " any address with auth.tokens_file or auth.jwt, or insecure: true (--insecure) if everyone who"
+                    + " reaches the port may read, write and delete");
+        }
+    }
+
+    private static String withoutPort(String name) {
+        return name.toLowerCase(Locale.ROOT).replaceFirst("^([^:]*|\\[.*]):\\d+$", "$1");
+    }
+
+    private static void checkNamed(Map<ConfigurationKey<?>, Object> values, ConfigurationKey<String> claim) {
+        if (!isSet(values, claim)) {
+            throw new ConfigurationException(
+                    claim.name() + ": is needed with a URL in auth.jwt.jwks, because those keys"
+                            + " may sign the tokens of other tenants and services too; 'any' leaves this check out");
         }
     }
 

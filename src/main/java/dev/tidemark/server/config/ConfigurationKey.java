@@ -44,7 +44,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             key("http.host", ValueForm.text(HOST_NAME, "an IP address or host name of this machine"), "127.0.0.1");
     /** Port to listen on; 0 takes any free one, which the log names. */
     public static final ConfigurationKey<Integer> HTTP_PORT = key("http.port", ValueForm.count(0, 65_535), "8440");
-    /** Host names by which clients may call, besides the loopback names and the listen address. */
+    /** Host names by which clients may call, besides the loopback names and the listen address. They need tokens too. */
     public static final ConfigurationKey<List<String>> HTTP_HOSTS =
             key("http.hosts", ValueForm.list("[A-Za-z0-9._:\\[\\]-]{1,260}", "a host or host:port"), "");
     /** Request headers that an append may store. Credentials can't be among them, nor the headers that a node replaces when it forwards a request. */
@@ -77,8 +77,6 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Longest wait of a long poll of the Durable Streams protocol. */
     public static final ConfigurationKey<Long> HTTP_LONG_POLL =
             key("http.long_poll", ValueForm.duration("100ms", "5m"), "20s");
-    /** True if browsers may keep no copy of a read of that protocol. */
-    public static final ConfigurationKey<Boolean> HTTP_NO_STORE = key("http.no_store", ValueForm.flag(), "false");
     /**
      * Interval of pings to WebSocket clients. A client that doesn't respond to a ping within the same time is cut off.
      */

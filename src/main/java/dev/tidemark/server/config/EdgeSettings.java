@@ -100,7 +100,7 @@ public final class EdgeSettings {
                         timeouts.closeMs(),
                         configuration.isNode() ? NODE_DRAIN_MS : timeouts.partMs(),
                         configuration.get(ConfigurationKey.HTTP_LONG_POLL)),
-                configuration.get(ConfigurationKey.HTTP_NO_STORE),
+                configuration.get(ConfigurationKey.STREAMS_RULES),
                 configuration.get(ConfigurationKey.HTTP_EVENT_HEADERS));
     }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands' files as on Windows. A zip file has no modes and no inodes either, and its directories can't be opened. */
 class WindowsFilesTest {
-    private static final Rights READER = new Rights(List.of(""), List.of(), false, false);
+    private static final Rights READER = new Rights(List.of("*"), List.of(), false, false);
 
     private FileSystem files;
 

@@ -22,8 +22,7 @@ class DurablePagesIT {
     private static final String PAGE = "https://app.example.org";
 
     @RegisterExtension
-    static final RunningServer SERVER =
-            new RunningServer(Map.of("TIDEMARK_HTTP_ALLOWED_ORIGINS", PAGE, "TIDEMARK_HTTP_NO_STORE", "true"));
+    static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_HTTP_ALLOWED_ORIGINS", PAGE));
 
     private static DurableAt created(String name, String type, String body) {
         DurableAt stream = new DurableAt(SERVER.url(), name);
@@ -80,13 +79,16 @@ class DurablePagesIT {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 200_000})
-    void aSettingKeepsReadsOutOfCaches(int bytes) {
+    void aReadWithATokenStaysOutOfCaches(int bytes) {
         DurableAt stream = created("secret" + bytes, DurableAt.TEXT, "x".repeat(bytes));
-        Reply read = stream.get("");
+        assertEquals("private, no-cache", stream.get("").header("Cache-Control"));
+        Reply read = stream.get("", "Authorization", "Bearer t");
         assertEquals("no-store", read.header("Cache-Control"));
         assertEquals(
                 "no-store",
-                stream.get("", "If-None-Match", read.header("ETag")).expect(304).header("Cache-Control"));
+                stream.get("", "Authorization", "Bearer t", "If-None-Match", read.header("ETag"))
+                        .expect(304)
+                        .header("Cache-Control"));
     }
 
     @Test

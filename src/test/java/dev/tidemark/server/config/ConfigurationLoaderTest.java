@@ -152,10 +152,13 @@ class ConfigurationLoaderTest {
     @Test
     void listsCanBeListsOrWordsWithCommas() {
         List<String> hosts = List.of("a.example", "b.example");
-        assertEquals(hosts, loadYaml("http:", "  hosts: [a.example, b.example]").get(ConfigurationKey.HTTP_HOSTS));
         assertEquals(
                 hosts,
-                load(Map.of("TIDEMARK_HTTP_HOSTS", "a.example, b.example"), Map.of())
+                loadYaml("insecure: true", "http:", "  hosts: [a.example, b.example]")
+                        .get(ConfigurationKey.HTTP_HOSTS));
+        assertEquals(
+                hosts,
+                load(Map.of("TIDEMARK_HTTP_HOSTS", "a.example, b.example", "TIDEMARK_INSECURE", "true"), Map.of())
                         .get(ConfigurationKey.HTTP_HOSTS));
     }
 
@@ -330,11 +333,34 @@ class ConfigurationLoaderTest {
         assertEquals(share, new ShardSettings(node).ofNode(3, 1).tier().uploadsPerMinute());
     }
 
+    @ParameterizedTest
+    @CsvSource({"issuer: i, audience", "audience: a, issuer", "leeway: 1s, issuer"})
+    void aKeySetByUrlNeedsIssuerAndAudience(String given, String missing) {
+        String refusal = refusal("auth.jwt: {jwks: 'https://login.example/certs', " + given + "}");
+        assertTrue(refusal.startsWith("auth.jwt." + missing + ": is needed with a URL"), refusal);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"events.example", "events.example:443", "10.0.0.1:80", "[2001:db8::1]:80", "localhost.org"})
+    void aPublicNameNeedsTokensOrInsecure(String name) {
+        String hosts = "http.hosts: ['LOCALHOST:80', '[::1]:80', '127.0.0.1', '" + name + "']";
+        assertTrue(refusal(hosts).matches("http.hosts: '.*' isn't a loopback address and there is no auth.*"));
+        for (String remedy : List.of("insecure: true", "auth.tokens_file: tokens.yaml", "auth.jwt.key: key.pem")) {
+            assertTrue(loadYaml(hosts, remedy).get(ConfigurationKey.HTTP_HOSTS).contains(name));
+        }
+        assertEquals(
+                3,
+                loadYaml(hosts.replace(", '" + name + "'", ""))
+                        .get(ConfigurationKey.HTTP_HOSTS)
+                        .size());
+    }
+
     @Test
     void aKeySetIsAFileOrAUrl() {
         assertEquals(
                 URI.create("https://login.example/certs"),
-                loadYaml("auth.jwt.jwks: https://login.example/certs").jwtKeys());
+                loadYaml("auth.jwt: {jwks: 'https://login.example/certs', issuer: any, audience: us}")
+                        .jwtKeys());
         assertEquals(
                 Path.of("keys.json").toUri(),
                 loadYaml("auth.jwt.jwks: keys.json").jwtKeys());
