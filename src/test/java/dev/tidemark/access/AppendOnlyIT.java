@@ -58,7 +58,7 @@ class AppendOnlyIT {
             group_pending group_subscribe clusterStatus drainNode undoDrain metrics""");
     /** The operations that concern many streams or none, and must show nothing of the stream. */
     private static final Set<String> BLIND =
-            words("streams tails tailsOf subscribeMany followMany all_groups live ready settled openapi asyncapi home");
+            words("showCaller streams tails tailsOf subscribeMany followMany all_groups live ready settled openapi asyncapi home");
 
     private static final Set<String> STORING = words("append append_many");
 
@@ -137,13 +137,13 @@ class AppendOnlyIT {
         Path file = dir.resolve("tokens.yaml");
         TokensFile tokens = new TokensFile(file);
         admin = tokens.create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
-        writer = tokens.create("writer", new Rights(List.of(), List.of("rooms"), false, false), Long.MAX_VALUE);
+        writer = tokens.create("writer", new Rights(List.of(), List.of("rooms-"), false, false), Long.MAX_VALUE);
         device = tokens.create(
                 "device",
-                new Rights(List.of(), List.of("rooms"), List.of(), List.of(), List.of(), false, false),
+                new Rights(List.of(), List.of("rooms-"), List.of(), List.of(), List.of(), false, false),
                 Long.MAX_VALUE);
-        ada = jwt("ada", "append:rooms write:rooms-own");
-        eve = jwt("eve", "append:rooms");
+        ada = jwt("ada", "append:rooms- write:rooms-own-");
+        eve = jwt("eve", "append:rooms-");
         Path keys = Files.writeString(dir.resolve("keys.json"), Issuer.set(issuer.jwk()));
         servers = start(
                 dir,
@@ -172,7 +172,7 @@ class AppendOnlyIT {
     }
 
     private String jwt(String subject, String scopes) throws GeneralSecurityException {
-        JsonObject claims = JsonObject.of("tidemark", scopes);
+        JsonObject claims = JsonObject.of("exp", Issuer.LATE, "tidemark", scopes);
         return issuer.token("ES256", subject == null ? claims : claims.put("sub", subject));
     }
 
@@ -492,7 +492,7 @@ class AppendOnlyIT {
 
     @Test
     void aRetryIsRecognizedAfterTheSenderHasGotTheRightToWrite() throws GeneralSecurityException {
-        String promoted = jwt("eve", "write:rooms");
+        String promoted = jwt("eve", "write:rooms-");
         for (String room : List.of(room("{}"), room("{\"stripes\":4}"))) {
             String[] first = {"Producer-Id", "p", "Producer-Epoch", "0", "Producer-Seq", "0"};
             String[] second = {"Producer-Id", "p", "Producer-Epoch", "0", "Producer-Seq", "1"};
@@ -565,7 +565,7 @@ class AppendOnlyIT {
             assertEquals(201, append(other, room, "", first).status());
         }
 
-        String adaAgain = jwt("ada", "append:rooms");
+        String adaAgain = jwt("ada", "append:rooms-");
         assertEquals(200, append(adaAgain, room, "", "Idempotency-Key", key).status());
         assertEquals(
                 200,
@@ -599,7 +599,7 @@ class AppendOnlyIT {
     @Test
     void aTokenWithoutASubjectCannotAppend() throws GeneralSecurityException {
         String room = room("{}");
-        String nameless = jwt(null, "append:rooms");
+        String nameless = jwt(null, "append:rooms-");
         assertNeeds("write", append(nameless, room, ""));
         assertNotEquals(
                 201,

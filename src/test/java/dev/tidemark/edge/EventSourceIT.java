@@ -86,9 +86,11 @@ class EventSourceIT {
             fill(URI.create(server.url()).getPort(), 90);
             int port = nginx.url().getPort();
             for (String target : List.of(DURABLE, EVENTS)) {
-                assertRetries(call(port, "GET " + target, EVENT_STREAM, ""), "limits.connections");
+                assertRetries(call(port, "GET " + target, BROWSER, ""), "limits.connections");
                 assertEquals(201, append(port));
             }
+            assertRetries(call(port, "GET " + EVENTS, EVENT_STREAM, ""), "limits.connections");
+            assertEquals(503, call(port, "GET " + DURABLE, EVENT_STREAM, "").status());
             closePages();
         }
     }
@@ -132,6 +134,8 @@ class EventSourceIT {
                 assertEquals("http://localhost", response.header("access-control-allow-origin"));
             }
             assertEquals(502, call(port, "GET " + path + EVENTS, "", "").status());
+            assertEquals(
+                    502, call(port, "GET " + path + DURABLE, EVENT_STREAM, "").status());
         }
     }
 

@@ -47,8 +47,8 @@ class ManyReadsIT {
     static void start(@TempDir Path dir) {
         tokens = new TokensFile(dir.resolve("tokens.yaml"));
         admin = tokens.create("admin", new Rights(List.of(), List.of(), true, true), Long.MAX_VALUE);
-        ofA = reader("a", "room/a");
-        ofB = reader("b", "room/b");
+        ofA = reader("a", "room/a*");
+        ofB = reader("b", "room/b*");
         revoked = reader("revoked", "room/");
         server = ServerProcess.start(
                 dir.resolve("data"),

@@ -27,7 +27,7 @@ public final class EditedToken {
 
     /** A token that may consume the stream {@code orders}. It keeps the right to read if that name is replaced. */
     public static EditedToken ofConsumer(Path dir) {
-        return new EditedToken(dir, new Rights(List.of("ord"), List.of(), List.of("orders"), false, false));
+        return new EditedToken(dir, new Rights(List.of("ord*"), List.of(), List.of("orders"), false, false));
     }
 
     /** Creates the access control that learns of the edits. */

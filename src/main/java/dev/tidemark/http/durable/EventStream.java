@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.http.exchange.Accept;
+import dev.tidemark.http.exchange.EventStreamRetry;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.http.json.JsonOut;
@@ -162,6 +163,9 @@ final class EventStream extends LiveRead {
             }
             var unused = exchange.begin(Accept.EVENT_STREAM, -1);
             exchange.response.headers().set("cache-control", "no-cache, no-store, no-transform");
+            if (EventStreamRetry.isFromEventSource(exchange.request)) {
+                exchange.response.write(EventStreamRetry.USUAL);
+            }
         }
         lastWriteNs = all.clock.monotonicNs();
         exchange.response.write(out.buffer());

@@ -4,6 +4,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
+import dev.tidemark.http.exchange.EventStreamRetry;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.json.JsonOut;
@@ -77,7 +78,7 @@ final class EventStreamOutput implements ConnectionOutput {
         if (!begun) {
             begun = true;
             exchange.response.putHeader("x-accel-buffering", "no");
-            return exchange.begin(Accept.EVENT_STREAM, -1) && exchange.response.write("retry: 2000\n\n") != null;
+            return exchange.begin(Accept.EVENT_STREAM, -1) && exchange.response.write(EventStreamRetry.USUAL) != null;
         }
         return true;
     }

@@ -30,6 +30,15 @@ class DurablePagesIT {
         return stream;
     }
 
+    @Test
+    void anEventSourceGetsTheUsualTimeToRetryFirst() {
+        DurableAt stream = created("retried", DurableAt.JSON, "1");
+        try (Stream<String> lines =
+                stream.events("-1", "Cache-Control", "no-cache").body()) {
+            assertEquals("retry: 2000", lines.findFirst().orElseThrow());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"-1", "now"})
     void anEventSourceResumesAtItsLastId(String start) {
