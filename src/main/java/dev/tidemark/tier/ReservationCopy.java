@@ -103,9 +103,14 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
      */
     public boolean hasMovedFrom(String run) {
         // Index 0 is the present run. Only the later entries of other processes are runs that were left.
+        // A process that forgets its promotion is still the same run. Only a new promotion makes it another.
+        String present = digest(run);
         return !run.isEmpty()
-                && runs.indexOf(digest(run)) > 0
-                && !process(runs.get(0)).equals(process(digest(run)));
+                && runs.stream()
+                        .anyMatch(left -> isPromoted(present)
+                                ? left.equals(present)
+                                : process(left).equals(process(present)))
+                && !process(runs.get(0)).equals(process(present));
     }
 
     /**

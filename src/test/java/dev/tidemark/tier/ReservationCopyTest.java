@@ -95,6 +95,15 @@ class ReservationCopyTest {
     }
 
     @Test
+    void aReplacedPrimaryThatForgetsItsOwnPromotionStaysLeft() {
+        String none = "-" + "0".repeat(40);
+        ReservationCopy later = after("p" + none, "q-p", "r-q");
+
+        assertTrue(later.hasMovedFrom("q" + none));
+        assertFalse(later.hasMovedFrom("q-r"));
+    }
+
+    @Test
     void aRunThatRedisDoesNotReportIsNeverLeft() {
         assertFalse(after("", "r-p").hasMovedFrom(""));
     }
