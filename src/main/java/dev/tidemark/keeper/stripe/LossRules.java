@@ -279,11 +279,14 @@ final class LossRules {
      *   <li>Otherwise up to two losses: one that spans all holes, and the recorded loss if new events follow it.
      * </ul>
      *
-     * @param isFinished true if the stream has a finish, after which nothing can be lost
+     * @param isFinished true if the stream has a finish
      */
     static Losses losses(StripeEvidence e, Loaded loaded, boolean isFinished) {
-        Position atEnd = when(!isFinished, lostAtEnd(e));
         StoredLoss stored = e.unarchived();
+        // A restored Redis may bring back a finish that was lost. The stream was open meanwhile, and may have gone on.
+        boolean wasReopened =
+                stored != null && stored.isPassedOver() && !e.newest().isAfter(stored.through());
+        Position atEnd = when(!isFinished || wasReopened, lostAtEnd(e));
         // `stored` is the recorded loss, unless the archive has it. `followed` is the same loss if new events directly
         // follow it, and otherwise null.
         StoredLoss followed = followed(e, loaded);

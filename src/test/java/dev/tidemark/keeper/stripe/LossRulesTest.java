@@ -305,6 +305,12 @@ class LossRulesTest {
                     f.isFinished = true;
                 }),
                 new Row<>(
+                        "a finish that was lost once hides no later loss", loss(END, FOUND, at(30), at(800), 4), f -> {
+                            f.recorded = new StoredLoss(0, at(20), at(70), 3, true);
+                            f.suspected = at(800);
+                            f.isFinished = true;
+                        }),
+                new Row<>(
                         "a hole lies between its neighbours",
                         loss(HOLE, RECORDED, at(30), at(50).previous(), 4),
                         f -> f.keyHas(at(50), event(3, 30), event(5, 50))),
