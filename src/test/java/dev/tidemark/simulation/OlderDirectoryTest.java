@@ -7,6 +7,7 @@ import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,6 +36,29 @@ class OlderDirectoryTest {
         return s.call(backend -> backend.reads().tail(NAME, 0, View.LIVE, 1 << 16))
                 .cursor()
                 .toString();
+    }
+
+    @Test
+    void aCursorAtTheEndOfAWindowGetsNoGapAfterAKill() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.create("s", Map.of("acceptance_window", "1s"));
+            s.eventTimeMs = s.world.time.wallMs() - 100;
+            s.append("s", "seen");
+            s.eventTimeMs = 0;
+            s.run(1_500);
+            s.world.saveRedis().run();
+            s.run(500);
+            assertEquals(List.of("seen"), s.read("s").events());
+            // The frontier of a quiet stream is the id of its last entry in Redis, which no event has.
+            String issued =
+                    new Cursor(s.kept("s").id().generation(), s.kept("s").frontier()).toString();
+            s.append("s", "unseen");
+            s.killAndStart();
+
+            Read read = readAfter(s, issued);
+            assertEquals(List.of(), read.gaps());
+            assertEquals(List.of("unseen"), read.events());
+        });
     }
 
     private static Read readAfter(ShardScene s, String cursor) {

@@ -58,16 +58,17 @@ public record CheckedCursor(
         return position.isBefore(lost) ? position : EventId.lastBefore(position.ms() + 1);
     }
 
-    /** The events in downtimes that a cursor names, oldest first. With an acceptance window, its floors are no ids of events. */
+    /** The events in downtimes that a cursor names, oldest first. With an acceptance window, its positions may be ids of entries, and name no event. */
     private static List<Position> namedEvents(StreamSource source, ReaderPosition start) {
         LiveStream stream = source.stream();
-        boolean hasIdsAsFloors = !start.floors().isEmpty() && stream.settings().acceptanceWindowMs() == 0;
         if (source.generation().isAdopted()
                 || stream.membership() != null
-                || (!hasIdsAsFloors && stream.downtimeEndMs(start.through().ms()) == 0)) {
+                || stream.settings().acceptanceWindowMs() > 0
+                || (start.floors().isEmpty()
+                        && stream.downtimeEndMs(start.through().ms()) == 0)) {
             return List.of();
         }
-        return Stream.concat(Stream.of(start.through()), hasIdsAsFloors ? start.floors().stream() : Stream.empty())
+        return Stream.concat(Stream.of(start.through()), start.floors().stream())
                 // The cursor of an empty stream names no event.
                 .filter(id -> !id.equals(Position.ZERO))
                 // Fences and times have the highest sequence number, which no event gets.
