@@ -2,12 +2,12 @@
 
 // @ts-expect-error The build puts lit-html there.
 import { html, nothing } from '../lit-html/lit-html.js';
-import { json } from './api.js';
 import { listGroups } from './grouplist.js';
 import { figureCells, figureHeads } from './groups.js';
 import { pager } from './pager.js';
 import { changed, link, replace } from './place.js';
 import { Poll } from './poll.js';
+import { visibleName } from './visible.js';
 
 const POLL_MS = 3_000;
 const PAGE = 100;
@@ -19,32 +19,27 @@ export class GroupsScreen {
   #poll = null;
   #query = { limit: PAGE, trouble: false, after: '', prefix: '' };
 
-  /** @param {() => void} draw */
-  constructor(draw) {
-    this.draw = draw;
+  /**
+   * @param {import('./visit.js').Visit} visit
+   * @param {import('./session.js').Session} session
+   */
+  constructor(visit, session) {
+    this.visit = visit;
+    this.session = session;
   }
 
   /** @param {Record<string, string>} place */
   go({ show, from = '', prefix = '' }) {
     const query = (this.#query = { limit: PAGE, trouble: show === 'trouble', after: from, prefix });
-    const load = async () => {
-      const list = await listGroups(json, query);
-      if (query === this.#query) {
-        this.#list = list;
-      }
-    };
-    this.close();
+    this.#poll?.visit.end();
     this.#list = null;
-    this.#poll = new Poll(POLL_MS, load, this.draw);
-  }
-
-  close() {
-    this.#poll?.close();
+    this.#poll = new Poll(this.visit.part(), POLL_MS, async turn => (this.#list = await listGroups(turn, query)));
+    scrollTo(0, 0);
   }
 
   view() {
     const { trouble, prefix } = this.#query;
-    const failure = /** @type {Error | null | undefined} */ (this.#poll?.failure);
+    const failure = this.#poll?.failure;
     /** @param {{target: HTMLInputElement}} event */
     const narrow = ({ target }) => replace(changed({ prefix: target.value, from: '' }));
     return html`
@@ -61,12 +56,13 @@ export class GroupsScreen {
   /** @param {import('./grouplist.js').GroupList} list */
   #page({ groups, unavailable, next, complete }) {
     const { trouble, after, prefix } = this.#query;
-    const isAll = complete && unavailable.length === 0 && !next && !after && !prefix;
+    const { limits } = this.session;
+    const isAll = !limits && complete && unavailable.length === 0 && !next && !after && !prefix;
     const none = !isAll ? 'No such group was found here.' : trouble ? 'No group is in trouble.' : 'There is no consumer group yet.';
     return html`<div class="groups all">
       ${complete ? nothing : html`<p class="trouble" role="alert">Groups may be missing here: a node of the cluster is unreachable, or has an older version.</p>`}
-      ${unavailable.map(({ stream, detail }) => html`<p class="trouble"><a href=${link({ stream })}>${stream}</a>: ${detail}</p>`)}
-      ${groups.length === 0 ? html`<p class="empty">${none}</p>` : table(groups)}
+      ${unavailable.map(({ stream, detail }) => html`<p class="trouble"><a href=${link({ stream })}>${visibleName(stream)}</a>: ${detail}</p>`)}
+      ${groups.length === 0 ? html`<p class="empty">${none} ${limits}</p>` : table(groups)}
       ${pager('from', next, 'Next')}
     </div>`;
   }
@@ -82,10 +78,10 @@ function table(groups) {
       ${groups.map(
         group => html`<tr>
           <th scope="row">
-            <a href=${link({ stream: group.stream, group: group.group })}>${group.group}</a>
+            <a href=${link({ stream: group.stream, group: group.group })}>${visibleName(group.group)}</a>
             ${group.trouble ? html`<small class="trouble">${group.trouble}</small>` : nothing}
           </th>
-          <td class="wide" data-label="Stream">${group.stream}</td>
+          <td class="wide" data-label="Stream">${visibleName(group.stream)}</td>
           ${figureCells(group)}
         </tr>`,
       )}

@@ -1,15 +1,16 @@
 // The console of Tidemark: four screens. Each is a module that gives a template; this one draws it, at most once a frame.
+// A screen begins with a token and an address. When either changes, its visit ends and its elements go.
 
-import { html, render } from '../lit-html/lit-html.js';
+import { html, nothing, render } from '../lit-html/lit-html.js';
+import { ignoreRepeats } from './action.js';
 import { GroupsScreen } from './allgroups.js';
-import { giveToken, wantsToken } from './api.js';
-import { health, watchHealth } from './health.js';
-import { link, place } from './place.js';
+import { tokenDialog } from './dialogs.js';
+import { claim, link, place, replace } from './place.js';
 import { ServerScreen } from './server.js';
+import { Session, storedToken, storeToken } from './session.js';
 import { StreamScreen } from './stream.js';
 import { StreamsScreen } from './streams.js';
-import { troubleNotice, watchTrouble } from './trouble.js';
-import { visible, visibleView } from './visible.js';
+import { visible, visibleName, visibleView } from './visible.js';
 
 /** The tide moves by itself, so the page is drawn again this often. */
 const TIDE_MS = 250;
@@ -21,7 +22,9 @@ const SCREENS = new Map([
 ]);
 
 const root = document.getElementById('app');
-let screen = null;
+let session = null;
+/** The screen with its visit and its element; null until the server has let the visitor in. */
+let shown = null;
 let drawing = false;
 let focused = null;
 
@@ -31,11 +34,19 @@ function draw() {
     drawing = true;
     requestAnimationFrame(() => {
       drawing = false;
-      render(visibleView(page()), root);
-      screen.drawn?.();
-      focus();
+      drawNow();
     });
   }
+}
+
+function drawNow() {
+  render(visibleView(page()), root);
+  if (shown) {
+    render(visibleView(shown.screen.view()), shown.element);
+    shown.screen.drawn?.();
+  }
+  root.querySelector('dialog:not([open])')?.showModal();
+  focus();
 }
 
 /** Whoever opens a form wants to type. */
@@ -47,21 +58,47 @@ function focus() {
   }
 }
 
+/** Ends all that the last token has begun, and goes on with the stored one. */
+function begin(refusal = null) {
+  session?.visit.end();
+  shown = null;
+  session = new Session({ draw, admitted: open, refused: reason => changeToken(null, reason) }, refusal);
+  document.title = 'Tidemark';
+  drawNow();
+}
+
+function changeToken(token, refusal = null) {
+  storeToken(token);
+  begin(refusal);
+}
+
+function signOut() {
+  changeToken(null, '');
+  replace('#');
+}
+
 function open() {
+  if (!session.caller) {
+    return;
+  }
+  claim(session.user);
   const now = place();
   const kind = now.stream ? StreamScreen : (SCREENS.get(now.screen)?.kind ?? StreamsScreen);
-  if (!(screen instanceof kind) || screen.name !== now.stream) {
-    screen?.close();
-    screen = new kind(draw, now);
+  if (!(shown?.screen instanceof kind) || shown.stream !== now.stream) {
+    shown?.visit.end();
+    const visit = session.visit.part();
+    shown = { visit, stream: now.stream, screen: new kind(visit, session, now), element: document.createElement('main') };
     scrollTo(0, 0);
   }
-  screen.go(now);
-  document.title = visible([now.stream ?? SCREENS.get(now.screen)?.title, 'Tidemark'].filter(Boolean).join(' · '));
+  shown.screen.go(now);
+  document.title = visible([now.stream ? visibleName(now.stream) : SCREENS.get(now.screen)?.title, 'Tidemark'].filter(Boolean).join(' · '));
   draw();
 }
 
 function page() {
   const now = place();
+  const { health, trouble, refusal } = session;
+  const holdup = health.isAway ? 'The server doesn’t answer.' : (shown?.visit ?? session.admission.visit).anyHoldup;
   const current = (is, name, address) => html`<a href=${address} aria-current=${is ? 'page' : 'false'}>${name}</a>`;
   return html`
     <header class="top">
@@ -70,35 +107,32 @@ function page() {
         ${current(!SCREENS.has(now.screen), 'Streams', '#')}
         ${[...SCREENS].map(([name, { title }]) => current(now.screen === name, title, link({ screen: name })))}
       </nav>
-      ${health()} ${troubleNotice()}
+      ${health.view(!holdup && (trouble ? trouble.isWell : refusal !== null))} ${health.isAway ? nothing : trouble?.notice()}
+      ${session.token ? caller() : nothing}
     </header>
-    <main>${screen.view()}</main>
-    ${wantsToken() ? tokenDialog() : null}
+    ${shown?.element ?? entrance()}
+    ${holdup ? html`<p class="holdup" role="alert"><b class="sentence">${holdup}</b> This page may be out of date, and keeps trying.</p>` : nothing}
+    ${refusal === null ? nothing : tokenDialog(refusal, changeToken)}
   `;
 }
 
-function tokenDialog() {
-  const submit = event => {
-    event.preventDefault();
-    giveToken(new FormData(event.target).get('token').trim());
-  };
-  return html`<div class="veil">
-    <form class="card" role="dialog" aria-modal="true" aria-labelledby="token-title" @submit=${submit}>
-      <h2 id="token-title">This server asks for a token</h2>
-      <p id="token-hint">Paste a JSON Web Token from your backend. Or, if the server has a tokens file, make one there:
-        <code>tidemark token create NAME --config FILE --read ""</code>. The token stays in this browser tab.</p>
-      <label>Token <input name="token" type="password" autocomplete="off" aria-describedby="token-hint" required data-focus
-        pattern=" *([A-Za-z0-9._]|-)+ *" title="Letters, digits, dots, - and _"></label>
-      <button class="main">Go on</button>
-    </form>
-  </div>`;
+function caller() {
+  const name = session.caller && (session.caller.name ?? 'a token without a name');
+  return html`<p class="caller">
+    ${name ? html`<span title=${name}>Signed in as <b>${name}</b></span>` : nothing}<button @click=${signOut}>Sign out</button>
+  </p>`;
+}
+
+/** Stands in place of a screen. */
+function entrance() {
+  const failure = session.refusal === null && session.admission.failure;
+  return html`<main>${failure ? html`<p class="trouble" role="alert">${failure.message}</p>` : nothing}</main>`;
 }
 
 document.getElementById('unstarted').remove();
+ignoreRepeats();
 addEventListener('hashchange', open);
-addEventListener('token', draw);
-const healthPoll = watchHealth(draw);
-addEventListener('token', () => healthPoll.now());
-watchTrouble(draw);
+// The browser's Back button can wake a page whose tab has another token by now.
+addEventListener('pageshow', () => session.token === storedToken() || begin());
 setInterval(() => document.hidden || draw(), TIDE_MS);
-open();
+begin();

@@ -94,21 +94,16 @@ export class Chart {
   /** The bars that the keyboard and the pointer are on; negative for none. */
   #chosen = -1;
   #pointed = -1;
-  #left = new AbortController();
 
   /**
+   * @param {import('./visit.js').Visit} visit
    * @param {string} stream
-   * @param {() => void} draw
    * @param {(ms: number) => void} pick goes to a time
    */
-  constructor(stream, draw, pick) {
+  constructor(visit, stream, pick) {
+    this.visit = visit;
     this.path = streamPath(stream, '/counts');
-    this.draw = draw;
     this.pick = pick;
-  }
-
-  close() {
-    this.#left.abort();
   }
 
   /**
@@ -133,7 +128,7 @@ export class Chart {
     let pause = PAUSE_MS;
     try {
       /** @type {Counts} */
-      const counts = await json(`${this.path}?${range(Math.min(first, last), last)}`, { signal: this.#left.signal });
+      const counts = await json(this.visit, `${this.path}?${range(Math.min(first, last), last)}`);
       this.#counts = seam.earliest ? counts : fromFirstEvent(counts);
       this.#counted = counts.complete ? state : '';
       this.#said = '';
@@ -146,7 +141,7 @@ export class Chart {
     }
     const now = performance.now();
     this.#notBefore = now + Math.max(pause, 10 * (now - started));
-    this.draw();
+    this.visit.draw();
   }
 
   /**
@@ -205,7 +200,7 @@ export class Chart {
     if (chosen !== this.#chosen || pointed !== this.#pointed) {
       this.#chosen = chosen;
       this.#pointed = pointed;
-      this.draw();
+      this.visit.draw();
     }
   }
 

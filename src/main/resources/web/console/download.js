@@ -10,32 +10,53 @@ import { filterOf } from './query.js';
 
 /** Time for the browser to take the file. */
 const KEPT_MS = 60e3;
+const NO_RESULT = { text: '', isTrouble: false };
+
+/**
+ * True if somebody has asked for the range of a place. Holding and paging only write the list's position into the address.
+ *
+ * @param {Record<string, string>} place
+ */
+const isChosen = ({ from, last, range }) => Boolean(from || last || range);
 
 export class Download {
   isOpen = false;
   /** @type {Export | null} */
   #running = null;
-  #wholeStream = false;
-  #closed = false;
-  #result = { text: '', isTrouble: false };
+  /** @type {boolean | null} null until somebody uses the checkbox */
+  #wholeStream = null;
+  #result = NO_RESULT;
+  /** The search and the chosen range, which the checkbox and the result belong to. */
+  #subject = '';
 
   /**
+   * @param {import('./visit.js').Visit} visit
    * @param {string} stream
-   * @param {() => void} draw
+   * @param {(gap: import('./pages.js').Gap) => string} inWords
    */
-  constructor(stream, draw) {
+  constructor(visit, stream, inWords) {
+    this.visit = visit;
     this.stream = stream;
-    this.draw = draw;
+    this.inWords = inWords;
   }
 
   toggle() {
     this.isOpen = !this.isOpen;
-    this.draw();
+    this.visit.draw();
   }
 
-  close() {
-    this.#closed = true;
-    this.#running?.stop();
+  /** @param {Record<string, string>} to */
+  go(to) {
+    const subject = JSON.stringify([to.search, to.case, isChosen(to) && [to.from, to.last, to.after]]);
+    if (subject !== this.#subject) {
+      this.#subject = subject;
+      this.#wholeStream = null;
+      this.#result = NO_RESULT;
+    }
+  }
+
+  get #isWhole() {
+    return this.#wholeStream ?? !isChosen(place());
   }
 
   /** @param {'ndjson' | 'csv'} format */
@@ -44,13 +65,14 @@ export class Download {
       return;
     }
     const { search = '', after, before, from, last } = place();
-    const pages = new Pages(this.stream, filterOf(search, place()), this.#wholeStream ? {} : { after, before, from, last });
-    const made = (this.#running = new Export(pages, format, this.draw));
-    this.draw();
+    const pages = new Pages(this.stream, filterOf(search, place()), this.#isWhole ? {} : { after, before, from, last });
+    const made = (this.#running = new Export(this.visit.part(), pages, format, this.inWords));
+    const subject = this.#subject;
+    this.visit.draw();
     try {
       const file = await made.file();
       const name = `${this.stream.replace(/[^\p{L}\p{N}_-]+/gu, '_')}${made.lack ? '-incomplete' : ''}.${format}`;
-      if (!this.#closed) {
+      if (!this.visit.isOver) {
         save(file, name);
       }
       const content = made.hasFinish ? `${events(made.events - 1)} and the stream’s finish` : events(made.events);
@@ -58,9 +80,13 @@ export class Download {
     } catch (failure) {
       this.#result = { text: `Nothing was saved. ${/** @type {Error} */ (failure).message}`, isTrouble: true };
     }
+    if (subject !== this.#subject) {
+      this.#result.text = `The download of the earlier view has ended. ${this.#result.text}`;
+    }
+    made.visit.end();
     this.#running = null;
     this.isOpen = true;
-    this.draw();
+    this.visit.draw();
   }
 
   /** @param {{first?: {id: string}, last?: {id: string}}} rows */
@@ -73,17 +99,17 @@ export class Download {
     const running = this.#running;
     const choose = (/** @type {{target: HTMLInputElement}} */ { target }) => {
       this.#wholeStream = target.checked;
-      this.draw();
+      this.visit.draw();
     };
     return html`<div class="download" role="group" aria-label="Download">
       <p>
-        <b>${now.search ? 'The matches' : 'The events'} ${(!this.#wholeStream && range) || 'of the whole stream'}.</b>
+        <b>${now.search ? 'The matches' : 'The events'} ${(!this.#isWhole && range) || 'of the whole stream'}.</b>
         A file has at most ${events(EVENTS_MAX)} or about ${CHARACTERS_MAX >> 20} MiB.
       </p>
-      ${range ? html`<label><input type="checkbox" .checked=${this.#wholeStream} @change=${choose}> Whole stream</label>` : nothing}
-      <button value="ndjson" aria-disabled=${running !== null} @click=${() => this.#start('ndjson')}>NDJSON</button>
-      <button value="csv" aria-disabled=${running !== null} @click=${() => this.#start('csv')}>CSV</button>
-      ${running ? html`<button value="stop" @click=${() => running.stop()}>Stop and save</button>` : nothing}
+      ${range ? html`<label><input type="checkbox" .checked=${this.#isWhole} @change=${choose}> Whole stream</label>` : nothing}
+      <button value="ndjson" data-once aria-disabled=${running !== null} @click=${() => this.#start('ndjson')}>NDJSON</button>
+      <button value="csv" data-once aria-disabled=${running !== null} @click=${() => this.#start('csv')}>CSV</button>
+      ${running ? html`<button value="stop" @click=${() => running.visit.end()}>Stop and save</button>` : nothing}
       <p role="status" class=${!running && this.#result.isTrouble ? 'trouble' : ''}>${running ? progress(running) : this.#result.text}</p>
     </div>`;
   }

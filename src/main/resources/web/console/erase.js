@@ -2,7 +2,9 @@
 
 // @ts-expect-error The build puts lit-html there.
 import { html, nothing } from '../lit-html/lit-html.js';
-import { json, streamPath } from './api.js';
+import { Action } from './action.js';
+import { json, send, streamPath } from './api.js';
+import { confirmation } from './dialogs.js';
 import { count, timeOf } from './format.js';
 
 /** Most events of one millisecond that are counted. */
@@ -11,27 +13,29 @@ const PAGE = 1_000;
 export class Eraser {
   /** @type {{what: string, path: string} | null} */
   #question = null;
-  #outcome = '';
   #isDone = false;
 
   /**
+   * @param {import('./visit.js').Visit} visit
    * @param {string} stream
    * @param {string} id
-   * @param {() => void} draw
    */
-  constructor(stream, id, draw) {
+  constructor(visit, stream, id) {
+    this.visit = visit;
     this.stream = stream;
     this.id = id;
-    this.draw = draw;
+    this.action = new Action(visit);
   }
 
   view() {
     if (!this.id.startsWith('EVT')) return nothing;
+    const { isBusy, failed, said } = this.action;
+    const askForOne = () => this.#ask({ what: '1 event', path: `/events/${encodeURIComponent(this.id)}` });
     return html`<div class="actions">
-        <button class="erase" @click=${() => this.#ask({ what: '1 event', path: `/events/${encodeURIComponent(this.id)}` })}>Erase…</button>
-        <button class="erase-older" @click=${() => this.#attempt(() => this.#askForOlder())}>Erase all before…</button>
+        <button class="erase" ?disabled=${isBusy} @click=${askForOne}>Erase…</button>
+        <button class="erase-older" ?disabled=${isBusy} @click=${() => this.action.run(() => this.#askForOlder())}>Erase all before…</button>
       </div>
-      ${this.#outcome ? html`<p class="erased" role="status">${this.#outcome}</p>` : nothing}
+      ${said ? html`<p class="erased ${failed ? 'trouble' : ''}" role="status">${said}</p>` : nothing}
       ${this.#isDone ? html`<button @click=${() => location.reload()}>Reload the events</button>` : nothing}
       ${this.#question ? this.#dialog(this.#question) : nothing}`;
   }
@@ -39,45 +43,35 @@ export class Eraser {
   /** @param {{what: string, path: string} | null} question */
   #ask(question) {
     this.#question = question;
-    this.draw();
-  }
-
-  /** @param {() => Promise<void>} step */
-  async #attempt(step) {
-    this.#ask(null);
-    await step().catch(failure => {
-      this.#outcome = failure.message;
-    });
-    this.draw();
+    this.visit.draw();
   }
 
   async #askForOlder() {
     const [at, path] = [timeOf(this.id), `/events?before=${encodeURIComponent(this.id)}`];
-    const { exact, buckets } = await json(streamPath(this.stream, `/counts?from=0&to=${at}&buckets=1`));
-    const { events } = await json(streamPath(this.stream, `${path}&from=${at}&limit=${PAGE}`));
+    const { exact, buckets } = await json(this.visit, streamPath(this.stream, `/counts?from=0&to=${at}&buckets=1`));
+    const { events } = await json(this.visit, streamPath(this.stream, `${path}&from=${at}&limit=${PAGE}`));
     let all = events.length;
     for (const bucket of buckets) all += bucket.events;
     this.#ask({ what: `${events.length === PAGE ? 'at least ' : exact ? '' : 'about '}${count(all)} ${all === 1 ? 'event' : 'events'}`, path });
+    return '';
   }
 
   /** @param {string} path */
-  async #erase(path) {
-    await json(streamPath(this.stream, path), { method: 'DELETE' });
-    this.#outcome = 'Erased.';
-    this.#isDone = true;
+  #erase(path) {
+    this.action.run(async visit => {
+      await send(visit, streamPath(this.stream, path), { method: 'DELETE' });
+      this.#isDone = true;
+      return 'Erased.';
+    });
   }
 
   /** @param {{what: string, path: string}} question */
   #dialog({ what, path }) {
-    return html`<div class="veil" @keydown=${(/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && this.#ask(null)}>
-      <div class="card" role="alertdialog" aria-modal="true" aria-labelledby="erase-title">
-        <h2 id="erase-title">Erase ${what}?</h2>
-        <p>This can’t be undone. Backups keep their copies.</p>
-        <div class="actions">
-          <button class="danger" @click=${() => this.#attempt(() => this.#erase(path))}>Erase</button>
-          <button data-focus @click=${() => this.#ask(null)}>Cancel</button>
-        </div>
-      </div>
-    </div>`;
+    return confirmation({ verb: 'Erase', what, warning: 'This can’t be undone. Backups keep their copies.' }, isConfirmed => {
+      this.#ask(null);
+      if (isConfirmed) {
+        this.#erase(path);
+      }
+    });
   }
 }

@@ -1,11 +1,11 @@
 // One event, opened: its payload indented, as it was sent, or as bytes. A click on a value of JSON filters by it.
 
 import { html, nothing } from '../lit-html/lit-html.js';
-import { ask, curl, streamPath } from './api.js';
+import { curl, read, streamPath } from './api.js';
 import { sourceLink } from './collection.js';
 import { copyButton } from './copy.js';
 import { Eraser } from './erase.js';
-import { bytes, dateTime, timeOf } from './format.js';
+import { bytes, dateTime, timeOf, unreadable } from './format.js';
 import { dump, indented } from './message.js';
 import { choosable, painted, paintedHeaders } from './painted.js';
 import { changed } from './place.js';
@@ -23,29 +23,29 @@ export class OpenEvent {
   #whole = false;
   #shown = {};
 
-  constructor(stream, id, draw) {
+  constructor(visit, stream, id) {
+    this.visit = visit;
     this.id = id;
     this.path = streamPath(stream, `/events/${encodeURIComponent(id)}`);
-    this.draw = draw;
-    this.eraser = new Eraser(stream, id, draw);
+    this.eraser = new Eraser(visit, stream, id);
     this.#load();
   }
 
   async #load() {
     try {
-      const answer = await ask(this.path);
+      const answer = await read(this.visit, this.path);
       this.#type = answer.headers.get('content-type') ?? '';
       const headers = answer.headers.get('event-headers');
       this.#headers = headers && choosable(paintedHeaders(JSON.parse(headers), Infinity), narrow);
       this.claimed = answer.headers.get('event-time');
-      this.#payload = new Uint8Array(await answer.arrayBuffer());
+      this.#payload = answer.bytes;
     } catch (refused) {
-      this.#refused = refused.message;
+      this.#refused = refused;
     }
-    this.draw();
+    this.visit.draw();
   }
 
-  view(wanted, isOfCollection) {
+  view(wanted, { collecting, erased_through: erasedThrough }) {
     const isJson = /[/+]json\b/.test(this.#type);
     const isText = isJson || this.#type.startsWith('text/');
     const forms = ['indented', 'raw', 'bytes'].filter(form => (form === 'indented' ? isJson : form === 'raw' ? isText : true));
@@ -58,8 +58,8 @@ export class OpenEvent {
       </header>
       <p class="quiet"><code>${this.id}</code>${this.claimed ? html`<br>claims ${dateTime(Number(this.claimed))}` : nothing}</p>
       ${this.#headers ? html`<p class="event-headers">${this.#headers}</p>` : nothing}
-      ${isOfCollection && this.#payload ? sourceLink(this.#payload) : nothing}
-      ${this.#refused ? html`<p class="trouble" role="alert">${this.#refused}</p>` : nothing}
+      ${collecting && this.#payload ? sourceLink(this.#payload) : nothing}
+      ${this.#refused ? html`<p class="trouble" role="alert">${unreadable(this.#refused, this.id, erasedThrough)}</p>` : this.#payload ? nothing : html`<p class="quiet">Loading…</p>`}
       ${
         this.#payload
           ? html`
@@ -73,7 +73,7 @@ export class OpenEvent {
                 ? html`<button @click=${() => this.#showAll()}>Show all ${bytes(this.#payload.length)}</button>`
                 : nothing
             }
-            ${copyButton('Copy as curl', curl(this.path))}
+            ${copyButton('Copy as curl', curl(this.visit, this.path))}
             ${this.eraser.view()}
           `
           : nothing
@@ -84,7 +84,7 @@ export class OpenEvent {
   #showAll() {
     this.#whole = true;
     this.#shown = {};
-    this.draw();
+    this.visit.draw();
   }
 
   /** The payload in a form. It is made once, because the page is drawn time and again. */

@@ -1,7 +1,7 @@
 // Makes a file of the events in a range. The file says what it lacks.
 
 import { Csv } from './csv.js';
-import { count, events, missing } from './format.js';
+import { count, events } from './format.js';
 import { endsWithFinish, whole } from './message.js';
 import { pace } from './pace.js';
 
@@ -20,22 +20,18 @@ export class Export {
   hasFinish = false;
   /** Why the file ends before its range does; empty if it doesn't. */
   cut = '';
-  #abort = new AbortController();
 
   /**
+   * @param {import('./visit.js').Visit} visit the export's own. Its end ends the file with the events that have come
    * @param {import('./pages.js').Pages} pages
    * @param {'ndjson' | 'csv'} format
-   * @param {() => void} changed called after each page
+   * @param {(gap: import('./pages.js').Gap) => string} inWords
    */
-  constructor(pages, format, changed) {
+  constructor(visit, pages, format, inWords) {
+    this.visit = visit;
     this.pages = pages;
     this.format = format;
-    this.changed = changed;
-  }
-
-  /** Ends the file with the events that have come. */
-  stop() {
-    this.#abort.abort();
+    this.inWords = inWords;
   }
 
   /** Says what the file lacks; empty if it is whole. */
@@ -61,8 +57,7 @@ export class Export {
   }
 
   async #read() {
-    const { pages } = this;
-    const { signal } = this.#abort;
+    const { pages, visit } = this;
     const wanted = Number(pages.range.last) || Infinity;
     /** @type {Item[][]} */
     const read = [];
@@ -73,19 +68,19 @@ export class Export {
         break;
       }
       try {
-        const items = await pages.read(Math.min(wanted, EVENTS_MAX) - this.events, signal);
+        const items = await pages.read(Math.min(wanted, EVENTS_MAX) - this.events, visit);
         const texts = items.filter(item => typeof item === 'string');
         read.push(items);
         this.hasFinish ||= endsWithFinish(items);
         this.events += texts.length;
         this.gaps += items.length - texts.length;
         characters += texts.map(text => String(text).length).reduce((sum, length) => sum + length, 0);
-        this.changed();
+        visit.draw();
       } catch (failure) {
         if (read.length === 0) {
-          throw signal.aborted ? new Error('The download was stopped.') : failure;
+          throw visit.isOver ? new Error('The download was stopped.') : failure;
         }
-        this.#cutShort(signal.aborted ? 'The download was stopped' : `The download failed (${/** @type {Error} */ (failure).message})`);
+        this.#cutShort(visit.isOver ? 'The download was stopped' : `The download failed (${/** @type {Error} */ (failure).message})`);
       }
     }
     return (pages.backwards ? read.reverse() : read).flat();
@@ -117,7 +112,7 @@ export class Export {
         const event = whole(item);
         rows.push(event.finish ? csv.finish(event, JSON.parse(event.payload).reason) : csv.event(event, event.payload, event.isJson));
       } else {
-        rows.push(csv.note(missing(item)));
+        rows.push(csv.note(this.inWords(item)));
       }
       await pace();
     }

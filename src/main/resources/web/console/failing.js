@@ -3,7 +3,7 @@
 // @ts-expect-error The build puts lit-html there.
 import { html, nothing } from '../lit-html/lit-html.js';
 import { duration } from './format.js';
-import { checkName, lastHealth } from './health.js';
+import { checkName } from './health.js';
 
 /** @typedef {{status: string, detail: string, since: number, runbook?: string}} Check */
 
@@ -31,13 +31,28 @@ function notice([name, check]) {
   </div>`;
 }
 
-export function failingChecks() {
-  /** @type {{status: string, checks?: Record<string, Check>} | null} */
-  const health = lastHealth();
-  if (health?.status !== 'failing') {
+/** @typedef {import('./health.js').Health['report']} Report */
+
+/**
+ * What is wrong, for a token that gets no details.
+ *
+ * @param {Report} report
+ */
+export function withoutDetails(report) {
+  if (!report || report.checks || (report.status !== 'failing' && report.status !== 'warning')) {
     return nothing;
   }
-  return health.checks
-    ? Object.entries(health.checks).filter(([, check]) => check.status === 'failing').map(notice)
-    : html`<div class="failing-check" role="alert"><p><b>A check fails.</b> Only an admin’s token shows its cause and its remedy.</p></div>`;
+  const verb = report.status === 'failing' ? 'fails' : 'warns';
+  const sentences = report.causes?.map(name => `The check of ${checkName(name)} ${verb}.`) ?? [`A check ${verb}.`];
+  return html`<div class="failing-check ${verb}" role="alert">
+    <p><b>${sentences.join(' ')}</b> Only an admin’s token shows the details and the remedy.</p>
+  </div>`;
+}
+
+/** @param {Report} report */
+export function failingChecks(report) {
+  if (report?.status !== 'failing') {
+    return nothing;
+  }
+  return report.checks ? Object.entries(report.checks).filter(([, check]) => check.status === 'failing').map(notice) : withoutDetails(report);
 }

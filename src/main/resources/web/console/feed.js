@@ -1,16 +1,17 @@
 // Follows a stream over a WebSocket. Whatever breaks the connection, it resumes after the last cursor, so nothing is missing and nothing
 // comes twice.
 
-import { otherToken, socket, streamPath, token } from './api.js';
+import { socket, streamPath } from './api.js';
 import { apart } from './message.js';
+import { Patience } from './patience.js';
 
 /** If the page can't keep up, the server waits until the page has drawn what it has. */
 const MESSAGES_MAX = 1000;
 const CHARACTERS_MAX = 4 << 20;
-const RETRY_MS = [250, 500, 1000, 2000, 4000];
+/** Well below the silence after which the page says that it waits. */
+const HEARTBEAT_S = 2;
 /** Close codes from here on mean: don't come again. */
 const FINAL = 4500;
-const NOT_AUTHORISED = 4501;
 
 export class Feed {
   /** `connecting`, `open`, `broken` (it will resume), or `ended`. */
@@ -22,39 +23,47 @@ export class Feed {
   #messages = [];
   #characters = 0;
   #paused = false;
-  #closed = false;
-  #tries = 0;
-  #timer = 0;
 
   /**
+   * @param visit the feed's own
    * @param filter empty for none
    * @param start where to begin: a query such as `tail=300` or `after=CURSOR`
    * @param arrived called when there is something to take, or another state
    */
-  constructor(stream, filter, start, arrived) {
-    this.path = streamPath(stream, `/subscribe?${new URLSearchParams({ heartbeat: 15, ...(filter && { filter }) })}&`);
+  constructor(visit, stream, filter, start, arrived) {
+    this.visit = visit;
+    this.patience = new Patience(visit);
+    this.path = streamPath(stream, `/subscribe?${new URLSearchParams({ heartbeat: HEARTBEAT_S, ...(filter && { filter }) })}&`);
     this.start = start;
     this.arrived = arrived;
     this.#connect();
   }
 
   #connect() {
-    const shown = token();
-    const connection = (this.connection = socket(this.path + this.start));
-    connection.onmessage = ({ data }) => this.#receive(data);
-    connection.onclose = event => this.#lost(event, shown);
+    this.#paused = false;
+    const attempt = this.patience.attempt(() => !this.#paused);
+    const { signal } = attempt;
+    this.connection = socket(attempt, this.path + this.start);
+    this.connection.addEventListener('message', ({ data }) => this.#receive(data), { signal });
+    const closed = ({ code }) => {
+      this.state = code >= FINAL ? 'ended' : this.state;
+      attempt.end();
+    };
+    this.connection.addEventListener('close', closed, { signal });
+    attempt.onEnd(() => this.#lost());
   }
 
   #receive(text) {
     const message = apart(text);
+    if (message.type !== 'error') {
+      this.patience.heard();
+    }
     if (message.cursor) {
       this.start = `after=${message.cursor}`;
     }
     if (message.type === 'hello') {
       this.state = 'open';
       this.reason = '';
-      this.#paused = false;
-      this.#tries = 0;
     } else if (message.type === 'caught_up') {
       this.caughtUp = true;
     } else if (message.type === 'event' || message.type === 'gap') {
@@ -79,18 +88,19 @@ export class Feed {
     this.connection.send(JSON.stringify({ type }));
   }
 
-  async #lost({ code }, shown) {
-    if (this.#closed || this.state === 'ended') {
+  async #lost() {
+    if (this.visit.isOver) {
       return;
     }
-    this.state = code >= FINAL && code !== NOT_AUTHORISED ? 'ended' : 'broken';
     this.arrived();
-    if (code === NOT_AUTHORISED) {
-      await otherToken(shown);
+    if (this.state === 'ended') {
+      this.visit.end();
+      return;
     }
-    if (this.state === 'broken') {
-      const wait = RETRY_MS[Math.min(this.#tries++, RETRY_MS.length - 1)];
-      this.#timer = setTimeout(() => this.#closed || this.#connect(), wait);
+    this.state = 'broken';
+    await this.patience.pause('The connection for new events is broken.');
+    if (!this.visit.isOver) {
+      this.#connect();
     }
   }
 
@@ -108,11 +118,5 @@ export class Feed {
 
   get waiting() {
     return this.#messages.length;
-  }
-
-  close() {
-    this.#closed = true;
-    clearTimeout(this.#timer);
-    this.connection.close();
   }
 }

@@ -1,8 +1,11 @@
 // Numbers, sizes and times as people read them, and the times in event ids.
 
+import { rankOf } from './ids.js';
+
 const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 const EPOCH_MS = 1704067200000;
 const LOW_BITS = 22n;
+const GONE = 410;
 
 const NUMBER = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 const DAY = new Intl.DateTimeFormat('en-CA', { year: 'numeric', month: '2-digit', day: '2-digit' });
@@ -37,9 +40,28 @@ const REASONS = {
   reset: 'gone with an earlier stream of this name',
 };
 
-/** A gap in words. */
-export function missing(gap) {
-  return `${gap.events ? events(gap.events) : 'Some events'} here ${gap.events === 1 ? 'is' : 'are'} ${REASONS[gap.reason]}`;
+/**
+ * A gap in words. The server calls erased events expired too.
+ *
+ * @param {string | null} [erasedThrough] the last of the stream's erased old events
+ */
+export function missing(gap, erasedThrough) {
+  let reason = REASONS[gap.reason];
+  if (gap.reason === 'expired' && erasedThrough && (!gap.from || rankOf(gap.from) < rankOf(erasedThrough))) {
+    reason = gap.to && rankOf(gap.to) <= rankOf(erasedThrough) ? 'erased' : `erased or ${reason}`;
+  }
+  return `${gap.events ? events(gap.events) : 'Some events'} here ${gap.events === 1 ? 'is' : 'are'} ${reason}`;
+}
+
+/**
+ * Why an event can't be read.
+ *
+ * @param {{message: string, status?: number}} failure
+ * @param {string} id
+ * @param {string | null} [erasedThrough]
+ */
+export function unreadable({ message, status }, id, erasedThrough) {
+  return status === GONE && erasedThrough && rankOf(id) <= rankOf(erasedThrough) ? `event ${id} was erased` : message;
 }
 
 export function bytes(number) {

@@ -1,5 +1,7 @@
 // Reads the groups of all streams.
 
+import { json } from './api.js';
+
 /** A page covers at most 1,000 streams with groups, and may be empty. One look reads at most so many pages. */
 const PAGES_MAX = 20;
 
@@ -14,15 +16,15 @@ const PAGES_MAX = 20;
 /**
  * Reads pages until they have so many groups.
  *
- * @param {(path: string) => Promise<any>} get
+ * @param {import('./visit.js').Visit} visit
  * @param {{limit: number, trouble: boolean, after?: string, prefix?: string}} query
  */
-export async function listGroups(get, { limit, trouble, after = '', prefix = '' }) {
+export async function listGroups(visit, { limit, trouble, after = '', prefix = '' }) {
   /** @type {GroupList} */
   const list = { groups: [], unavailable: [], next: after, complete: true };
   for (let pages = 0, room = limit; pages < PAGES_MAX && room > 0 && list.next !== null; pages++) {
     const query = new URLSearchParams({ limit: String(room), trouble: String(trouble), ...(list.next && { after: list.next }), ...(prefix && { prefix }) });
-    const page = await get(`v1/groups?${query}`);
+    const page = await json(visit, `v1/groups?${query}`);
     list.groups.push(...page.groups);
     list.unavailable.push(...page.unavailable);
     list.next = page.next;

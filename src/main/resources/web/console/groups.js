@@ -9,6 +9,7 @@ import { DeadLetters } from './letters.js';
 import { changed } from './place.js';
 import { Poll } from './poll.js';
 import { axis } from './tide.js';
+import { visibleName } from './visible.js';
 
 /**
  * @typedef {{name: string, pending: number, idle_ms: number}} Consumer
@@ -78,17 +79,13 @@ export class Groups {
   #showsAll = false;
 
   /**
+   * @param {import('./visit.js').Visit} visit
    * @param {string} stream
-   * @param {() => void} draw
    */
-  constructor(stream, draw) {
+  constructor(visit, stream) {
+    this.visit = visit;
     this.stream = stream;
-    this.draw = draw;
-    this.poll = new Poll(POLL_MS, () => this.#load(), draw);
-  }
-
-  close() {
-    this.poll.close();
+    this.poll = new Poll(visit, POLL_MS, turn => this.#load(turn));
   }
 
   /**
@@ -100,12 +97,13 @@ export class Groups {
       return;
     }
     if (name !== this.#chosen) {
-      this.#letters = name ? new DeadLetters(this.stream, this.#path(name), this.draw, () => this.poll.now()) : null;
+      this.#letters?.visit.end();
+      this.#letters = name ? new DeadLetters(this.visit.part(), this.stream, this.#path(name), () => this.poll.now()) : null;
     }
     this.#chosen = name;
     this.#lettersAfter = lettersAfter;
     this.poll.now().then(() => {
-      this.draw();
+      this.visit.draw();
       requestAnimationFrame(() => document.querySelector('.groups .card')?.scrollIntoView({ block: 'start' }));
     });
   }
@@ -124,20 +122,25 @@ export class Groups {
     return streamPath(this.stream, `/groups/${encodeURIComponent(name)}`);
   }
 
-  async #load() {
-    this.#groups = (await json(streamPath(this.stream, '/groups'))).groups;
+  /** @param {import('./visit.js').Visit} turn */
+  async #load(turn) {
+    this.#groups = (await json(turn, streamPath(this.stream, '/groups'))).groups;
     const name = this.#chosen;
     if (this.#groups.some(({ group }) => group === name)) {
-      const [{ consumers }, delays] = await Promise.all([json(this.#path(name)), delayed(this.#path(name)), this.#letters?.load(this.#lettersAfter)]);
+      const path = this.#path(name);
+      const [{ consumers }, delays] = await Promise.all([json(turn, path), delayed(turn, path), this.#letters?.load(turn, this.#lettersAfter)]);
       this.#opened = { name, consumers, delays };
     }
   }
 
-  /** @param {Scale} scale */
-  view(scale) {
+  /**
+   * @param {Scale} scale
+   * @param {string | null} [erasedThrough]
+   */
+  view(scale, erasedThrough) {
     const all = this.#groups;
     // A stream that isn't there is reported by its screen.
-    const failure = /** @type {{message: string, status?: number} | null} */ (this.poll.failure);
+    const { failure } = this.poll;
     const trouble = failure?.status && failure.status !== 404 ? html`<p class="trouble">The groups can’t be shown: ${failure.message}</p>` : nothing;
     if (all.length === 0) {
       return trouble;
@@ -146,7 +149,7 @@ export class Groups {
     const chosen = all.find(({ group }) => group === this.#chosen);
     const showAll = () => {
       this.#showsAll = true;
-      this.draw();
+      this.visit.draw();
     };
     return html`<section class="groups" aria-label="Consumer groups">
       ${trouble}
@@ -161,7 +164,7 @@ export class Groups {
         <tbody>${shown.map(group => this.#row(group, scale))}</tbody>
       </table>
       ${shown.length < all.length ? html`<button @click=${showAll}>Show all ${count(all.length)} groups</button>` : nothing}
-      ${chosen ? this.#details(chosen) : nothing}
+      ${chosen ? this.#details(chosen, erasedThrough) : nothing}
     </section>`;
   }
 
@@ -173,7 +176,7 @@ export class Groups {
     const isChosen = group.group === this.#chosen;
     return html`<tr>
       <th scope="row">
-        <a href=${changed({ group: isChosen ? '' : group.group, letters: '' })} aria-expanded=${isChosen}>${group.group}</a>
+        <a href=${changed({ group: isChosen ? '' : group.group, letters: '' })} aria-expanded=${isChosen}>${visibleName(group.group)}</a>
         ${group.trouble ? html`<small class="trouble">${group.trouble}</small>` : nothing}
       </th>
       <td class="place">${place(group, scale)}</td>
@@ -181,19 +184,22 @@ export class Groups {
     </tr>`;
   }
 
-  /** @param {Group} group */
-  #details(group) {
+  /**
+   * @param {Group} group
+   * @param {string | null} [erasedThrough]
+   */
+  #details(group, erasedThrough) {
     const opened = this.#opened?.name === group.group ? this.#opened : null;
     const settings = Object.entries(group.settings).filter(([, value]) => value !== null);
     return html`<div class="card" role="region" aria-label="Group">
       <header>
-        <h2>${group.group}</h2>
+        <h2>${visibleName(group.group)}</h2>
         <a class="close" href=${changed({ group: '', letters: '' })} aria-label="Close">×</a>
       </header>
       <p class="facts">${settings.map(([name, value]) => html`<span>${name} <b>${String(value)}</b></span>`)}</p>
       ${opened?.delays ? html`<p>${opened.delays}</p>` : nothing}
       ${opened ? consumers(opened.consumers) : nothing}
-      ${this.#letters?.view(group.dead)}
+      ${this.#letters?.view(group.dead, erasedThrough)}
     </div>`;
   }
 }

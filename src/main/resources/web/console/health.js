@@ -1,10 +1,9 @@
 // How the server is, in words.
 
 import { html } from '../lit-html/lit-html.js';
-import { ask } from './api.js';
+import { read } from './api.js';
 import { link } from './place.js';
 import { Poll } from './poll.js';
-import { groupsAreWell } from './trouble.js';
 
 const WORDS = { ok: 'All is well', warning: 'Please look', failing: 'Something fails', away: 'The server doesn’t answer' };
 
@@ -13,7 +12,8 @@ const CHECKS = { redis: 'Redis', fold: 'the fold', disk: 'the disk', keepers: 't
 /** The server names this section only if it listens on a loopback address, and nothing else is wrong with Redis. */
 const BUNDLED_REDIS = 'docs/install.md#the-bundled-redis';
 
-let known = null;
+/** With the time until a request is late, this stays below 10 s. */
+const POLL_MS = 3000;
 
 /** Turns the warning about the bundled Redis into a note. */
 function withNotes(answer) {
@@ -29,30 +29,45 @@ function withNotes(answer) {
 /** A check by the name that people see. */
 export const checkName = name => CHECKS[name] ?? name;
 
-/** The last answer about health: `status`, and `checks` for those who may see them. Null before the first one. */
-export const lastHealth = () => known;
+/** A failing server responds with 503 too. A problem, or a page of a proxy, has another type. */
+const isReport = response => /^application\/json\b/.test(response.headers.get('content-type'));
 
-export function watchHealth(then) {
-  return new Poll(
-    5000,
-    async () => {
-      try {
-        known = withNotes(await (await ask('health/ready', { any: true })).json());
-      } catch {
-        known = { status: 'away' };
-      }
-    },
-    then,
-  );
-}
+export class Health {
+  #report = null;
 
-/** The sentence in the page's head. It names the first check that isn't well, and says that all is well only if the groups are too. */
-export function health() {
-  if (!known || (known.status === 'ok' && !groupsAreWell())) {
-    return null;
+  /** @param {import('./visit.js').Visit} visit */
+  constructor(visit) {
+    this.poll = new Poll(visit, POLL_MS, async turn => {
+      this.#report = withNotes((await read(turn, 'health/ready', { accepts: isReport })).json());
+    });
   }
-  const [name, check] = Object.entries(known.checks ?? {}).find(([, { status }]) => status === known.status && status !== 'ok') ?? [];
-  return html`<a class="health ${known.status}" href=${link({ screen: 'server' })} title=${check?.detail ?? ''}>
-    <span class="dot"></span>${WORDS[known.status]}${name ? `: ${checkName(name)}` : ''}
-  </a>`;
+
+  get isAway() {
+    return Boolean(this.poll.visit.anyHoldup);
+  }
+
+  /**
+   * The last report; null if there is none. An admin gets the `checks`, and other tokens the names of those that cause the `status`.
+   *
+   * @returns {{status: string, checks?: Record<string, import('./failing.js').Check>, causes?: string[]} | null}
+   */
+  get report() {
+    return this.isAway ? { status: 'away' } : this.poll.failure ? null : this.#report;
+  }
+
+  /**
+   * The sentence in the page's head. It names the first check that isn't well.
+   *
+   * @param {boolean} isRestWell false if the page knows of other trouble, or doesn't know yet
+   */
+  view(isRestWell) {
+    const { report } = this;
+    if (!report || (report.status === 'ok' && !isRestWell)) {
+      return null;
+    }
+    const [name, check] = Object.entries(report.checks ?? {}).find(([, { status }]) => status === report.status && status !== 'ok') ?? report.causes?.slice(0, 1) ?? [];
+    return html`<a class="health ${report.status}" href=${link({ screen: 'server' })} title=${check?.detail ?? ''}>
+      <span class="dot"></span>${WORDS[report.status]}${name ? `: ${checkName(name)}` : ''}
+    </a>`;
+  }
 }

@@ -37,14 +37,17 @@ export class Life {
   /** Only an administrator may read records. */
   #forbidden = false;
 
-  /** @param {Shown} shown */
-  async load({ stream, settings }) {
+  /**
+   * @param {import('./visit.js').Visit} visit
+   * @param {Shown} shown
+   */
+  async load(visit, { stream, settings }) {
     /** @param {{status?: number}} refused */
     const unknown = refused => {
       this.#forbidden = refused.status === 403;
       return null;
     };
-    this.#record = isSet(settings.expire_after) && !this.#forbidden ? await json(streamPath(stream, '/record')).catch(unknown) : null;
+    this.#record = isSet(settings.expire_after) && !this.#forbidden ? await json(visit, streamPath(stream, '/record')).catch(unknown) : null;
   }
 
   /** @param {Shown} shown */

@@ -3,7 +3,7 @@
 // @ts-expect-error The build puts lit-html there.
 import { html, nothing } from '../lit-html/lit-html.js';
 import { parsePage } from '../client/messages.js';
-import { ask } from './api.js';
+import { read } from './api.js';
 import { dateTime, duration } from './format.js';
 
 const SHOWN_CHARS = 300;
@@ -19,14 +19,17 @@ export class Newest {
   #known = new Map();
   #usualAt = 0;
 
-  /** @param {Listed[]} streams only those with a new tail are read */
-  async load(streams) {
+  /**
+   * @param {import('./visit.js').Visit} visit
+   * @param {Listed[]} streams only those with a new tail are read
+   */
+  async load(visit, streams) {
     const tails = new Map(streams.map(({ stream, tail }) => [stream, tail]));
     this.#known = new Map([...this.#known].filter(([stream]) => tails.get(stream)));
     let open = [...tails.keys()].filter(stream => tails.get(stream) && tails.get(stream) !== this.#known.get(stream)?.tail);
     while (open.length > 0) {
       const request = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ streams: open }) };
-      const page = parsePage(await (await ask('v1/tails?n=1', request)).text(), 'streams', entry => parsePage(entry));
+      const page = parsePage((await read(visit, 'v1/tails?n=1', request)).text(), 'streams', entry => parsePage(entry));
       for (const { stream, events: [event] = [], complete, problem } of page.streams) {
         const text = `${complete ? '' : 'Newer events may be missing. '}${event?.raw ?? event?.content_type ?? problem?.detail ?? ''}`;
         this.#known.set(stream, { tail: complete ? tails.get(stream) : undefined, at: event?.at, text: text.slice(0, SHOWN_CHARS) });

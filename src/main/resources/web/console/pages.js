@@ -1,6 +1,6 @@
 // Reads a stream's history page by page, with or without a filter.
 
-import { ask, streamPath } from './api.js';
+import { read, streamPath } from './api.js';
 import { rankOf } from './ids.js';
 import { endOf } from './json.js';
 import { pace } from './pace.js';
@@ -10,7 +10,6 @@ import { forOlderNode } from './query.js';
 export const ROWS = 400;
 /** Most events that one request asks for. */
 const LIMIT_MAX = 5000;
-const RETRY_MS = [250, 500, 1000, 2000, 4000];
 const EVENTS = '"events":[';
 
 /** @typedef {{after?: string, before?: string, from?: string, last?: string}} Range Without a part, it begins with the newest events. */
@@ -53,26 +52,26 @@ export class Pages {
    * Reads the next page, which may be empty. After a failure, the next call reads the same page.
    *
    * @param {number} most events
-   * @param {AbortSignal} signal
+   * @param {import('./visit.js').Visit} visit
    * @returns {Promise<Item[]>} oldest first
    */
-  async read(most, signal) {
+  async read(most, visit) {
     const limit = Math.min(most, LIMIT_MAX);
     const before = this.#next ?? (this.range.last ? undefined : this.range.before);
     if (this.backwards && !before) {
       // Only a filtered tail lists its gaps. Pages always do.
-      return this.#tail(this.filter ? limit : 1, signal);
+      return this.#tail(this.filter ? limit : 1, visit);
     }
     const { after, from } = this.range;
     const start = this.#next ? { after: this.#next } : from ? { from } : after === 'earliest' ? {} : { after };
     const query = { limit, on_gap: 'continue', ...(this.backwards ? { order: 'desc', before } : start) };
-    const page = await this.#ask('/events', query, signal);
+    const page = await this.#ask('/events', query, visit);
     this.complete &&= page.next !== null || page.complete;
     return this.#take(page, this.backwards ? page.events.reverse() : page.events, page.next);
   }
 
-  async #tail(n, signal) {
-    const page = await this.#ask('/tail', { n }, signal);
+  async #tail(n, visit) {
+    const page = await this.#ask('/tail', { n }, visit);
     this.end = page.cursor;
     this.complete = page.complete || Boolean(page.next || page.gaps?.length);
     return this.#take(page, page.events, page.next ?? (page.events.length === n ? idOf(page.events[0]) : null));
@@ -95,29 +94,21 @@ export class Pages {
     return items;
   }
 
-  /** Tries again for some seconds, while the failure may pass. */
-  async #ask(route, query, signal) {
+  async #ask(route, query, visit) {
     const parameters = new URLSearchParams({ ...query, ...(this.filter && { filter: this.filter }) });
-    for (let tries = 0; ; tries++) {
-      try {
-        const answer = await ask(streamPath(this.stream, `${route}?${parameters}`), { signal });
-        const page = await pageOf(await answer.text());
-        signal.throwIfAborted();
-        return page;
-      } catch (failure) {
-        if (failure.message.includes('the functions are contains, starts_with')) {
-          this.metOlderNode = true;
-          if (forOlderNode(this.filter) !== this.filter) {
-            this.filter = forOlderNode(this.filter);
-            return this.#ask(route, query, signal);
-          }
+    try {
+      const page = await pageOf((await read(visit, streamPath(this.stream, `${route}?${parameters}`))).text());
+      visit.signal.throwIfAborted();
+      return page;
+    } catch (failure) {
+      if (failure.message.includes('the functions are contains, starts_with')) {
+        this.metOlderNode = true;
+        if (forOlderNode(this.filter) !== this.filter) {
+          this.filter = forOlderNode(this.filter);
+          return this.#ask(route, query, visit);
         }
-        const mayPass = failure.problem?.retryable ?? (failure.status ?? 500) >= 500;
-        if (signal.aborted || !mayPass || tries === RETRY_MS.length) {
-          throw failure;
-        }
-        await new Promise(resolve => setTimeout(resolve, Math.max(RETRY_MS[tries], failure.problem?.retry_after_ms ?? 0)));
       }
+      throw failure;
     }
   }
 }

@@ -23,8 +23,20 @@ export function go(address) {
 /** Changes the address without a new step for the browser's Back button. */
 export function replace(address) {
   if (address !== location.hash) {
-    history.replaceState(null, '', address);
+    history.replaceState(history.state, '', address);
     dispatchEvent(new HashChangeEvent('hashchange'));
+  }
+}
+
+/**
+ * Marks this step of the browser's history as a user's. Another user gets the first page instead, because an address has names and searches.
+ *
+ * @param {string} user
+ */
+export function claim(user) {
+  const owner = history.state?.user;
+  if (owner !== user) {
+    history.replaceState({ user }, '', owner ? '#' : location.href);
   }
 }
 

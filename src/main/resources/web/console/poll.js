@@ -1,39 +1,52 @@
 // Asks time and again, while somebody looks.
 
-/**
- * Calls an asynchronous function at once and then always so long after its last end. A failure is kept in `failure` and tried again.
- */
-export class Poll {
-  failure = null;
-  #timer = 0;
-  #closed = false;
+/** @typedef {import('./visit.js').Visit} Visit */
 
-  constructor(everyMs, work, then) {
+/** Calls an asynchronous function at once, and then always so long after its last end. */
+export class Poll {
+  /** @type {(Error & {status?: number}) | null} the refusal of the last turn. Failures that may pass never get here */
+  failure = null;
+  /** @type {Visit | null} */
+  #turn = null;
+
+  /**
+   * @param {Visit} visit
+   * @param {number} everyMs
+   * @param {(turn: Visit) => unknown} work
+   */
+  constructor(visit, everyMs, work) {
+    this.visit = visit;
     this.everyMs = everyMs;
     this.work = work;
-    this.then = then;
+    document.addEventListener('visibilitychange', () => this.now(), { signal: visit.signal });
     this.now();
   }
 
+  /** Begins a turn in place of the present one. */
   async now() {
-    clearTimeout(this.#timer);
-    const turn = (this.turn = {});
-    if (!document.hidden) {
-      try {
-        await this.work();
-        this.failure = null;
-      } catch (failure) {
-        this.failure = failure;
-      }
+    this.#turn?.end();
+    const turn = (this.#turn = this.visit.part());
+    if (turn.isOver || document.hidden) {
+      return;
     }
-    if (!this.#closed && turn === this.turn) {
-      this.then();
-      this.#timer = setTimeout(() => this.now(), this.everyMs);
+    let failure = null;
+    try {
+      await this.work(turn);
+    } catch (refused) {
+      failure = /** @type {Error} */ (refused);
+    }
+    if (!turn.isOver) {
+      this.failure = failure;
+      turn.draw();
+      this.#next(turn);
     }
   }
 
-  close() {
-    this.#closed = true;
-    clearTimeout(this.#timer);
+  /** @param {Visit} turn */
+  async #next(turn) {
+    await turn.sleep(this.everyMs);
+    if (!turn.isOver) {
+      this.now();
+    }
   }
 }

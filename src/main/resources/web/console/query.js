@@ -2,6 +2,8 @@
 
 /** A longer value would leave no room in a filter. */
 const LITERAL_MAX = 300;
+/** A phrase in straight, curly or angle quotes, or else a word. Phones and editors replace straight quotes. */
+const TERM = /(?:"([^"]+)"|["“”„«»]([^"“”„«»]+)["“”«»]|[‘‚](.+?)[’‘])(?=\s|$)|\S+/g;
 
 /**
  * True if a search is a filter: it begins with `@`, `!`, `(` or a function. Any other search is words.
@@ -12,7 +14,7 @@ export const isFilter = search => /^\s*([@!(]|(contains|has_text|has_text_any_ca
 
 /**
  * The filter for a search; empty for none. The payload's text must have each word and each "phrase in quotes". Other quotes are part of
- * their word, so that `"level":"error"` is searched as it stands.
+ * their word, so that `"level":"error"` is searched as it stands. Curly ones also find straight ones.
  *
  * @param {string} search
  * @param {{case?: string}} [place] words match in any case if its `case` is `any`
@@ -22,8 +24,13 @@ export function filterOf(search, place = {}) {
     return search;
   }
   const test = place.case === 'any' ? 'has_text_any_case' : 'has_text';
-  return [...search.matchAll(/"([^"]+)"(?=\s|$)|\S+/g)]
-    .map(([word, phrase]) => `${test}(@, ${JSON.stringify(phrase ?? word)})`)
+  return [...search.matchAll(TERM)]
+    .map(([word, straight, double, single]) => {
+      const term = straight ?? double ?? single ?? word;
+      const spellings = new Set([term, term.replace(/[“”„]/g, '"').replace(/[‘’]/g, "'")]);
+      const tests = [...spellings].map(spelling => `${test}(@, ${JSON.stringify(spelling)})`).join(' || ');
+      return spellings.size === 1 ? tests : `(${tests})`;
+    })
     .join(' && ');
 }
 

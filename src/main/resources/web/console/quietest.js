@@ -9,9 +9,10 @@ const LISTED = 1000;
 /**
  * A page like the server's, from the next `COMPARED_MAX` streams. Those without a known event come first.
  *
+ * @param {import('./visit.js').Visit} visit
  * @param {URLSearchParams} query that of the page in the order of names
  */
-export async function quietest(query) {
+export async function quietest(visit, query) {
   const asked = new URLSearchParams(query);
   asked.set('limit', String(LISTED));
   asked.delete('delimiter');
@@ -19,7 +20,7 @@ export async function quietest(query) {
   let page;
   let missing;
   for (let listed = 0; listed < COMPARED_MAX && page?.next !== null; listed += LISTED) {
-    page = await json(`v1/streams?${asked}`);
+    page = await json(visit, `v1/streams?${asked}`);
     for (const stream of page.streams) {
       found.push({ stream, at: timeOf(stream.tail) ?? 0 });
     }

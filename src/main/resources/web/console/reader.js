@@ -3,7 +3,7 @@
 import { html } from '../lit-html/lit-html.js';
 import { Download } from './download.js';
 import { Feed } from './feed.js';
-import { count, dateTime, timeOf } from './format.js';
+import { count, dateTime, missing, timeOf } from './format.js';
 import { placeFor } from './goto.js';
 import { idBefore } from './ids.js';
 import { apart } from './message.js';
@@ -37,22 +37,24 @@ export class Reader {
   #said = '';
   #heldAt = 0;
   #timer = 0;
-  #keys = event => this.#key(event);
+  #erasedThrough = null;
 
-  constructor(stream, draw, picked) {
+  constructor(visit, stream, picked) {
+    const inWords = gap => missing(gap, this.#erasedThrough);
+    this.visit = visit;
     this.stream = stream;
-    this.draw = draw;
-    this.rows = new Rows(() => this.#hold(), picked);
+    this.rows = new Rows(visit, inWords, () => this.#hold(), picked);
     this.box = new SearchBox(() => this.#again());
-    this.download = new Download(stream, draw);
-    document.addEventListener('keydown', this.#keys);
+    this.download = new Download(visit, stream, inWords);
+    document.addEventListener('keydown', event => this.#key(event), { signal: visit.signal });
+    visit.onEnd(() => this.#stop());
   }
 
-  close() {
-    this.#stop();
-    this.#search?.stop();
-    this.download.close();
-    document.removeEventListener('keydown', this.#keys);
+  set erasedThrough(id) {
+    if (id !== this.#erasedThrough) {
+      this.#erasedThrough = id;
+      this.rows.rewordGaps();
+    }
   }
 
   /** The time that the reader looks at; null while it follows. */
@@ -65,6 +67,7 @@ export class Reader {
   /** Shows the events that a place names, if these aren't shown already. */
   go(to) {
     this.box.show(to.search ?? '');
+    this.download.go(to);
     if (key(to) !== this.#shown) {
       this.#filter = filterOf(to.search ?? '', to);
       this.#search?.stop();
@@ -105,7 +108,7 @@ export class Reader {
     // Of the last N events, the list shows the first ones.
     const most = range.last ? ROWS : Infinity;
     const taken = items => take(items.slice(0, most).map(item => (typeof item === 'string' ? apart(item) : item)));
-    this.#search = new Search(new Pages(this.stream, this.#filter, range), Number(range.last) || ROWS, taken, this.draw);
+    this.#search = new Search(this.visit, new Pages(this.stream, this.#filter, range), Number(range.last) || ROWS, taken);
     this.#search.run();
   }
 
@@ -137,6 +140,7 @@ export class Reader {
         this.#show(messages);
       } else if (messages.some(({ id }) => id)) {
         turned = true;
+        this.#search.isFurther = false;
         this.#begin({ search: place().search, ...to });
         this.#show(backwards ? [...messages, ...gaps] : [...gaps, ...messages]);
         go(within(to));
@@ -148,6 +152,7 @@ export class Reader {
         }
       }
     });
+    this.#search.isFurther = true;
   }
 
   // ---- following
@@ -156,8 +161,8 @@ export class Reader {
     this.#said = '';
     this.#mode = 'live';
     this.rows.follow(true);
-    this.#feed = new Feed(this.stream, this.#filter, start, () => this.#soon());
-    this.draw();
+    this.#feed = new Feed(this.visit.part(), this.stream, this.#filter, start, () => this.#soon());
+    this.visit.draw();
   }
 
   #soon() {
@@ -172,6 +177,9 @@ export class Reader {
     if (messages.length > 0) {
       this.#note(messages);
       this.rows.add(messages);
+      if (this.#filter) {
+        this.#search?.noteLive(messages);
+      }
       if (this.rows.before && this.#search?.isOpen && this.#search.pages.end) {
         // Rows have made room, so older matches would no longer border on the list.
         this.#search.stop('full');
@@ -182,7 +190,7 @@ export class Reader {
     }
     if (feed?.state !== this.state) {
       this.state = feed?.state;
-      this.draw();
+      this.visit.draw();
     }
   }
 
@@ -194,7 +202,7 @@ export class Reader {
   #stop() {
     clearTimeout(this.#timer);
     this.#timer = 0;
-    this.#feed?.close();
+    this.#feed?.visit.end();
     this.#feed = null;
   }
 
@@ -208,7 +216,7 @@ export class Reader {
       this.#heldAt = this.appended;
       this.#said = '';
       this.#pin();
-      this.draw();
+      this.visit.draw();
     }
   }
 
@@ -218,7 +226,7 @@ export class Reader {
     if (first || !this.#filter) {
       const after = before ?? (first ? idBefore(first.id) : 'earliest');
       this.#shown = key({ search: place().search, after });
-      replace(changed({ after }));
+      replace(changed({ after, range: '' }));
     }
   }
 
@@ -233,7 +241,7 @@ export class Reader {
     if (start) {
       this.#follow(start);
     }
-    replace(changed(Object.fromEntries(PARTS.map(part => [part, '']))));
+    replace(changed(Object.fromEntries([...PARTS, 'range'].map(part => [part, '']))));
     this.go(place());
   }
 
@@ -276,7 +284,7 @@ export class Reader {
         <button class="save" aria-expanded=${this.download.isOpen} @click=${() => this.download.toggle()}>Download</button>
         <form @submit=${event => this.#goTo(event)}>
           <input
-            name="to" class="goto" placeholder="Go to 10:00, 5m, last 500, a cursor" autocomplete="off"
+            name="to" class="goto" maxlength="500" placeholder="Go to 10:00, 5m, last 500, a cursor" autocomplete="off"
             aria-label="Go to a time, an age, the last N events, an id or a cursor">
         </form>
       </div>
@@ -294,13 +302,14 @@ export class Reader {
 
   #goTo(event) {
     event.preventDefault();
-    const to = placeFor(event.target.elements.to.value);
+    const typed = event.target.elements.to.value;
+    const to = placeFor(typed);
     if (to) {
       event.target.reset();
       go(within({ ...to, ...(to.event && { from: timeOf(to.event) }) }));
     } else {
-      this.#said = 'Go to a time (10:00, 2026-12-17 10:00), an age (5m), last 500, an id or a cursor.';
-      this.draw();
+      this.#said = `There is no “${typed}”. Go to a time (10:00, 2026-12-17 10:00), an age (5m), last 500, an id or a cursor.`;
+      this.visit.draw();
     }
   }
 
@@ -333,6 +342,9 @@ export class Reader {
   #ofFeed(feed) {
     if (!feed) {
       return this.#search.state === 'running' ? 'Connecting.' : 'Not live.';
+    }
+    if (feed.state === 'open' && feed.visit.holdup) {
+      return 'The connection is silent. The list will resume after its last event.';
     }
     return {
       connecting: 'Connecting.',

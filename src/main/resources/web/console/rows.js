@@ -2,7 +2,7 @@
 // what somebody reads or selects must stay where it is.
 
 import { Columns, suitColumns } from './columns.js';
-import { clock, dateTime, missing } from './format.js';
+import { clock, dateTime } from './format.js';
 import { pace } from './pace.js';
 import { ROWS } from './pages.js';
 import { painted, paintedHeaders, splitHeaders } from './painted.js';
@@ -31,10 +31,12 @@ export class Rows {
   #filling = false;
 
   /**
+   * @param inWords turns a gap into words
    * @param left called when somebody scrolls up, away from the newest events, or begins to select text or an event
    * @param picked called with the id of an event that somebody chooses
    */
-  constructor(left, picked) {
+  constructor(visit, inWords, left, picked) {
+    this.inWords = inWords;
     this.left = left;
     this.picked = picked;
     this.element.className = 'events';
@@ -69,7 +71,9 @@ export class Rows {
       }
     });
     this.element.addEventListener('keydown', event => this.#key(event));
-    new ResizeObserver(() => this.follow(this.#following)).observe(this.element);
+    const sizes = new ResizeObserver(() => this.follow(this.#following));
+    sizes.observe(this.element);
+    visit.onEnd(() => sizes.disconnect());
   }
 
   #distance() {
@@ -137,6 +141,11 @@ export class Rows {
     return this.#rows.some(({ message }) => message.type === 'gap' && message.from === gap.from && message.to === gap.to);
   }
 
+  /** Writes the gaps again, when more is known about their reason. */
+  rewordGaps() {
+    this.#rows.filter(({ id }) => !id).forEach(({ node, message }) => (node.lastChild.textContent = this.inWords(message)));
+  }
+
   clear() {
     this.#rows = [];
     this.#columns = undefined;
@@ -177,7 +186,7 @@ export class Rows {
         this.element.prepend(this.#columns.head);
       }
     }
-    const rows = messages.map(newRow);
+    const rows = messages.map(message => newRow(message, this.inWords));
     rows.forEach(row => this.#mark(row));
     return rows;
   }
@@ -268,7 +277,7 @@ export class Rows {
   }
 }
 
-function newRow(message) {
+function newRow(message, inWords) {
   const { id, cursor, at, payload, isJson, provisional, late } = message;
   const node = document.createElement('div');
   node.setAttribute('role', 'option');
@@ -279,7 +288,7 @@ function newRow(message) {
   const text = document.createElement('span');
   text.className = 'across';
   const type = isJson || /^text\//.test(message.content_type ?? 'text/') ? '' : `${message.content_type} `;
-  text.textContent = id ? visible((type + payload).slice(0, SHOWN).replace(/[\n\r]/g, ' ')) : missing(message);
+  text.textContent = id ? visible((type + payload).slice(0, SHOWN).replace(/[\n\r]/g, ' ')) : inWords(message);
   const unpainted = isJson ? text.firstChild : null;
   const { sender, others } = splitHeaders(message.headers);
   if (sender) {

@@ -15,38 +15,45 @@ export class Search {
   gaps = 0;
   /** @type {(Error & {problem?: {parameter?: string, position?: number}}) | null} */
   failure = null;
+  /** True if the list already has matches, and the search looks for others. */
+  isFurther = false;
+  /** Matches that have come live since. */
+  #arrived = 0;
   #hasFinish = false;
+  #finishHasArrived = false;
   #characters = 0;
-  #abort = new AbortController();
+  /** @type {import('./visit.js').Visit | null} */
+  #run = null;
 
   /**
+   * @param {import('./visit.js').Visit} visit
    * @param {import('./pages.js').Pages} pages
    * @param {number} wanted events
    * @param {(items: Item[]) => void} take gets each page
-   * @param {() => void} changed called after each page, and when the state changes
    */
-  constructor(pages, wanted, take, changed) {
+  constructor(visit, pages, wanted, take) {
+    this.visit = visit;
     this.pages = pages;
     this.wanted = wanted;
     this.take = take;
-    this.changed = changed;
   }
 
   /** Starts, or continues behind the last page that was taken. */
   async run() {
-    const { signal } = (this.#abort = new AbortController());
+    const run = (this.#run = this.visit.part());
     this.failure = null;
     this.#become('running');
     try {
-      while (this.state === 'running' && !signal.aborted) {
-        this.#page(await this.pages.read(this.wanted - this.found, signal));
+      while (this.state === 'running' && !run.isOver) {
+        this.#page(await this.pages.read(this.wanted - this.found, run));
       }
     } catch (failure) {
-      if (!signal.aborted) {
+      if (!run.isOver) {
         this.failure = /** @type {Error} */ (failure);
         this.#become('failed');
       }
     }
+    run.end();
   }
 
   /** @param {Item[]} items */
@@ -65,9 +72,16 @@ export class Search {
     this.#become(this.pages.ended ? 'ended' : isFull ? 'full' : 'running');
   }
 
-  /** The events that were found, without the stream's finish. */
+  /** @param {{id?: string, finish?: boolean}[]} messages those that the list has got live */
+  noteLive(messages) {
+    this.#arrived += messages.filter(({ id, finish }) => id && !finish).length;
+    this.#finishHasArrived ||= messages.some(({ finish }) => finish);
+    this.gaps += messages.filter(({ id }) => !id).length;
+  }
+
+  /** The events that were found or have come live, without the stream's finish. */
   get matches() {
-    return this.found - Number(this.#hasFinish);
+    return this.found - Number(this.#hasFinish) + (this.isFurther ? 0 : this.#arrived);
   }
 
   /** True while further pages may be read. */
@@ -77,7 +91,7 @@ export class Search {
 
   /** @param {'stopped' | 'full'} state `full` is for good */
   stop(state = 'stopped') {
-    this.#abort.abort();
+    this.#run?.end();
     if (this.isOpen) {
       this.#become(state);
     }
@@ -86,7 +100,7 @@ export class Search {
   /** @param {Search['state']} state */
   #become(state) {
     this.state = state;
-    this.changed();
+    this.visit.draw();
   }
 
   /** Says how far the search has come, and what it may have missed. */
@@ -95,8 +109,10 @@ export class Search {
     const way = backwards ? 'back' : 'up';
     const end = `, ${way} to the stream’s ${backwards ? 'beginning' : 'end'}`;
     const reached = this.state === 'ended' && complete ? end : at === undefined ? '' : `, ${way} to ${dateTime(at)}`;
-    const matches = this.matches === 0 ? 'no match' : this.matches === 1 ? '1 match' : `${count(this.matches)} matches`;
-    const result = `Looked at ${events(looked)}${reached}: ${matches}`;
+    const none = this.isFurther ? 'no further match' : 'no match';
+    const matches = this.matches === 0 ? none : this.matches === 1 ? '1 match' : `${count(this.matches)} matches`;
+    const arrived = this.#arrived > 0 && !this.isFurther ? ` (${count(this.#arrived)} new)` : '';
+    const result = `Looked at ${events(looked)}${reached}: ${matches}${arrived}`;
     const sentence = {
       running: looked === 0 ? 'Searching.' : `Searching. ${result} so far.`,
       stopped: `Stopped. ${result} so far.`,
@@ -109,7 +125,7 @@ export class Search {
       !complete && 'A part of the stream couldn’t be read.',
       incomparable > 0 && `The filter skipped ${events(incomparable)} with a value of another type.`,
       metOlderNode && 'A node has an older version, so escaped text may be missed.',
-      this.#hasFinish && 'The last row is the stream’s finish.',
+      (this.#hasFinish || this.#finishHasArrived) && 'The last row is the stream’s finish.',
     ];
     return [sentence + gaps, ...remarks].filter(Boolean).join(' ');
   }

@@ -88,7 +88,7 @@ export class SearchBox {
   /** @param {import('./search.js').Search} search */
   #progress(search) {
     const runs = search.state === 'running';
-    const isFruitless = search.matches === 0 && search.pages.looked > 0 && !runs;
+    const isFruitless = search.matches === 0 && search.pages.looked > 0 && !runs && !search.isFurther;
     const hint = isFilter(this.#shown)
       ? ' Upper and lower case differ, and so do 5 and "5".'
       : `${ignoresCase() ? '' : ' Upper and lower case differ.'} Each word was searched as text; a filter begins with @, as in @.level == "error".`;

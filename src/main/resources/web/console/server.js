@@ -1,11 +1,11 @@
 // The screen of the server: its checks, and the figures of now. Their history is for Grafana.
 
 import { html, nothing } from '../lit-html/lit-html.js';
-import { ask, json, Refused } from './api.js';
+import { json, read, Refused } from './api.js';
 import { cluster } from './cluster.js';
-import { runbook } from './failing.js';
+import { runbook, withoutDetails } from './failing.js';
 import { bytes, count, dateTime, duration } from './format.js';
-import { checkName, lastHealth } from './health.js';
+import { checkName } from './health.js';
 import { Poll } from './poll.js';
 
 const FORBIDDEN = 403;
@@ -20,25 +20,21 @@ export class ServerScreen {
   #metrics = null;
   #cluster = null;
 
-  constructor(draw) {
-    this.poll = new Poll(2000, async () => (this.#metrics = parse(await (await ask('metrics')).text())), draw);
+  constructor(visit, { health }) {
+    this.health = health;
+    this.poll = new Poll(visit, 2000, async turn => (this.#metrics = parse((await read(turn, 'metrics')).text())));
     // Only an admin sees the checks, and only a node has that of the cluster.
-    this.clusterPoll = new Poll(2000, async () => (this.#cluster = lastHealth()?.checks?.cluster ? await json('v1/cluster') : null), draw);
+    this.clusterPoll = new Poll(visit, 2000, async turn => (this.#cluster = health.report?.checks?.cluster ? await json(turn, 'v1/cluster') : null));
   }
 
   go() {}
-
-  close() {
-    this.poll.close();
-    this.clusterPoll.close();
-  }
 
   view() {
     const { failure } = this.poll;
     const forbidden = failure instanceof Refused && failure.status === FORBIDDEN;
     return html`
       <div class="head"><h1>Server</h1></div>
-      ${this.#checks(lastHealth()?.checks)}
+      ${withoutDetails(this.health.report)} ${this.#checks(this.health.report?.checks)}
       ${failure && !forbidden ? html`<p class="trouble" role="alert">${failure.message}</p>` : nothing}
       ${forbidden ? html`<p class="quiet">Your token may not see the figures of the server.</p>` : nothing}
       ${this.#metrics && !forbidden ? this.#figures(this.#metrics) : nothing}

@@ -1,7 +1,8 @@
 // The settings of a stream, and its deletion.
 
-import { html, nothing } from '../lit-html/lit-html.js';
-import { ask, json, streamPath } from './api.js';
+import { html } from '../lit-html/lit-html.js';
+import { Action } from './action.js';
+import { send, streamPath } from './api.js';
 import { changed, go } from './place.js';
 
 /** The settings by their names in the API and the documents, and what each means. */
@@ -53,20 +54,16 @@ function control(name, value, fixed) {
 }
 
 export class SettingsForm {
-  #said = null;
-  #refused = false;
   #typed = '';
 
-  constructor(stream, draw) {
+  constructor(visit, stream) {
+    this.visit = visit;
     this.stream = stream;
-    this.draw = draw;
+    this.action = new Action(visit);
   }
 
   /** @param shown the stream as the server shows it */
   view(shown) {
-    if (!shown) {
-      return nothing;
-    }
     const adoption = Object.fromEntries((shown.adopted ? OF_ADOPTION : []).map(name => [name, String(shown.adopted[name])]));
     const settings = { ...shown.settings, ...adoption };
     const isFixed = name => FIXED.includes(name) || (name === 'acceptance_window' && 'spread' in settings);
@@ -85,25 +82,26 @@ export class SettingsForm {
             </label>`,
           )}
         <footer>
-          <button class="main">Save</button>
-          <p class=${this.#refused ? 'trouble' : 'quiet'} role="status">${this.#said ?? nothing}</p>
+          <button class="main" aria-disabled=${this.action.isBusy}>Save</button>
+          <p class=${this.action.failed ? 'trouble' : 'quiet'} role="status">${this.action.said}</p>
         </footer>
       </form>
       ${this.#deletion(Boolean(shown.adopted))}`;
   }
 
-  async #save(event, settings) {
+  #save(event, settings) {
     event.preventDefault();
     const form = event.target;
     const given = [...new FormData(form)].filter(([name, value]) => value !== String(settings[name]));
     const changes = Object.fromEntries(given.map(([name, value]) => [name, value.trim() || null]));
-    await this.#try('Saved', async () => {
-      await json(streamPath(this.stream), {
+    this.action.run(async visit => {
+      await send(visit, streamPath(this.stream), {
         method: 'PUT',
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify(changes),
       });
       form.reset();
+      return 'Saved';
     });
   }
 
@@ -111,9 +109,12 @@ export class SettingsForm {
   #deletion(adopted) {
     const remove = event => {
       event.preventDefault();
-      this.#try('Deleted', async () => {
-        await ask(streamPath(this.stream), { method: 'DELETE' });
-        go('#');
+      this.action.run(async visit => {
+        await send(visit, streamPath(this.stream), { method: 'DELETE' });
+        if (!this.visit.isOver) {
+          go('#');
+        }
+        return 'Deleted';
       });
     };
     return html`<form class="card" aria-label="Delete" @submit=${remove}>
@@ -125,21 +126,9 @@ export class SettingsForm {
       <label>Name
         <input autocomplete="off" spellcheck="false" .value=${this.#typed} @input=${event => {
           this.#typed = event.target.value;
-          this.draw();
+          this.visit.draw();
         }}></label>
       <button class="danger" ?disabled=${this.#typed !== this.stream}>Delete</button>
     </form>`;
-  }
-
-  async #try(done, work) {
-    try {
-      await work();
-      this.#said = done;
-      this.#refused = false;
-    } catch (refused) {
-      this.#said = refused.message;
-      this.#refused = true;
-    }
-    this.draw();
   }
 }

@@ -11,12 +11,15 @@ export class FolderSizes {
   /** @type {Map<string, {streams?: number, untilMs: number}>} */
   #known = new Map();
 
-  /** @param {string[]} folders */
-  async load(folders) {
+  /**
+   * @param {import('./visit.js').Visit} visit
+   * @param {string[]} folders
+   */
+  async load(visit, folders) {
     this.#known = new Map([...this.#known].filter(([folder]) => folders.includes(folder)));
     for (const prefix of folders.filter(folder => (this.#known.get(folder)?.untilMs ?? 0) <= Date.now())) {
       const beganMs = Date.now();
-      const page = await json(`v1/tails?n=0&limit=1&count=true&${new URLSearchParams({ prefix })}`);
+      const page = await json(visit, `v1/tails?n=0&limit=1&count=true&${new URLSearchParams({ prefix })}`);
       this.#known.set(prefix, { streams: page.count, untilMs: Date.now() + FRESH_MS + REST_FACTOR * (Date.now() - beganMs) });
     }
   }

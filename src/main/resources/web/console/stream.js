@@ -11,7 +11,7 @@ import { count, duration, events, rate, timeOf } from './format.js';
 import { Groups } from './groups.js';
 import { Life } from './life.js';
 import { Newest } from './newest.js';
-import { changed, go, within } from './place.js';
+import { changed, go, replace, within } from './place.js';
 import { Poll } from './poll.js';
 import { Rates } from './rates.js';
 import { Reader } from './reader.js';
@@ -26,64 +26,102 @@ const READER_PX_MIN = 300;
 const MARGIN_PX = 12;
 /** A name with more characters gets a smaller title, which leaves room for the buttons beside it. */
 const LONG_NAME = 40;
+const NOT_FOUND = 404;
+/** The parts of an address that mean nothing in a later stream of the same name. */
+const OF_A_GENERATION = { after: '', before: '', range: '', event: '', as: '', letters: '' };
 
 export class StreamScreen {
+  /** The stream as the server shows it; null while there is none. */
   #stream = null;
+  /** The visit of all parts that show one generation of the stream. */
+  #generation = null;
   #audit = null;
-  #rates = new Rates();
-  #life = new Life();
+  #rates = null;
+  #life = null;
   #opened = null;
-  #newest = new Newest();
+  #newest = null;
   #listFits = true;
 
-  constructor(draw, { stream }) {
+  constructor(visit, session, { stream }) {
+    this.visit = visit;
+    this.session = session;
     this.name = stream;
-    this.draw = draw;
-    this.reader = new Reader(stream, draw, id => go(changed({ event: id, panel: '' })));
-    this.append = new AppendForm(stream, draw);
-    this.settings = new SettingsForm(stream, draw);
-    this.chart = new Chart(stream, draw, from => go(within({ from })));
-    this.groups = new Groups(stream, draw);
-    this.poll = new Poll(1000, () => this.#load(), draw);
-    this.audits = new Poll(AUDIT_MS, async () => (this.#audit = await json(streamPath(stream, '/audit'))), draw);
-  }
-
-  close() {
-    this.poll.close();
-    this.audits.close();
-    this.chart.close();
-    this.groups.close();
-    this.reader.close();
+    this.append = new AppendForm(visit, stream);
+    this.poll = new Poll(visit, 1000, turn => this.#load(turn));
   }
 
   go(place) {
     this.place = place;
+    if (!this.#generation) {
+      return;
+    }
     this.reader.go(place);
     this.groups.choose(place.group, place.letters);
     if (this.#opened?.id !== place.event) {
-      this.#opened = place.event ? new OpenEvent(this.name, place.event, this.draw) : null;
+      this.#opened?.visit.end();
+      this.#opened = place.event ? new OpenEvent(this.#generation.part(), this.name, place.event) : null;
       if (place.event && document.activeElement?.closest('.letters')) {
         // A page of dead letters pushes the event out of the window.
-        this.draw();
+        this.visit.draw();
         requestAnimationFrame(() => document.querySelector('aside')?.scrollIntoView({ block: 'center' }));
       }
     }
     this.reader.rows.choose(place.event);
   }
 
-  async #load() {
-    this.#stream = await json(streamPath(this.name));
-    this.chart.follow(this.#stream.seam);
-    if (!this.#stream.seam.missing_members) {
-      this.#rates.note(this.name, this.#stream.seam.appended);
-      this.reader.appended = this.#stream.seam.appended;
+  async #load(turn) {
+    const stream = await json(turn, streamPath(this.name)).catch(failure => {
+      if (failure.status === NOT_FOUND) {
+        this.#endGeneration();
+      }
+      throw failure;
+    });
+    const { seam } = stream;
+    if (seam.generation !== this.#stream?.seam.generation) {
+      this.#endGeneration();
     }
-    await this.#life.load(this.#stream);
-    await this.#newest.load(this.#listFits ? [] : [{ stream: this.name, tail: this.#stream.seam.tail }]);
+    this.#stream = stream;
+    if (!this.#generation) {
+      this.#beginGeneration();
+    }
+    this.chart.follow(seam);
+    this.reader.erasedThrough = stream.erased_through;
+    if (!seam.missing_members) {
+      this.#rates.note(this.name, seam.appended);
+      this.reader.appended = seam.appended;
+    }
+  }
+
+  #beginGeneration() {
+    const { name } = this;
+    const visit = (this.#generation = this.visit.part());
+    this.#rates = new Rates();
+    this.#life = new Life();
+    this.#newest = new Newest();
+    this.reader = new Reader(visit, name, id => go(changed({ event: id, panel: '' })));
+    this.chart = new Chart(visit, name, from => go(within({ from })));
+    this.groups = new Groups(visit, name);
+    // A deletion ends the generation before its response comes.
+    this.settings = new SettingsForm(this.visit, name);
+    new Poll(visit, AUDIT_MS, async turn => (this.#audit = await json(turn, streamPath(name, '/audit'))));
+    new Poll(visit, 1000, turn => this.#life.load(turn, this.#stream));
+    new Poll(visit, 1000, turn => this.#newest.load(turn, this.#listFits ? [] : [{ stream: name, tail: this.#stream.seam.tail }]));
+    this.go(this.place);
+  }
+
+  #endGeneration() {
+    if (this.#generation) {
+      this.#generation.end();
+      this.#generation = this.#stream = this.#audit = this.#opened = null;
+      replace(changed(OF_A_GENERATION));
+    }
   }
 
   /** The newest event is at the list's end, so the list ends within the window. Without room for that, the event gets a line on top. */
   drawn() {
+    if (!this.#stream) {
+      return;
+    }
     const list = this.reader.rows.element;
     const reader = list.parentElement;
     const room = Math.floor(innerHeight - reader.getBoundingClientRect().top - scrollY - MARGIN_PX);
@@ -93,32 +131,34 @@ export class StreamScreen {
 
   view() {
     const panel = this.#panel();
+    const { failure } = this.poll;
+    const isMissing = failure?.status === NOT_FOUND;
     // An append also creates a stream that wasn't found.
-    const appendable = this.#stream ? !this.#stream.adopted && !this.#stream.finished && !this.#stream.collecting : this.poll.failure !== null;
+    const appendable = this.#stream ? !this.#stream.adopted && !this.#stream.finished && !this.#stream.collecting : isMissing;
     return html`
       <div class="head">
         <h1 class=${this.name.length > LONG_NAME ? 'long' : ''}>${trail(this.name)}</h1>
-        ${this.groups.shortcut()}
+        ${this.#stream ? this.groups.shortcut() : nothing}
         ${appendable ? html`<a class="button" role="button" href=${changed({ panel: 'append', event: '' })}>Append</a>` : nothing}
-        <a class="button" role="button" href=${changed({ panel: 'settings', event: '' })}>Settings</a>
+        ${this.#stream ? html`<a class="button" role="button" href=${changed({ panel: 'settings', event: '' })}>Settings</a>` : nothing}
       </div>
-      ${this.poll.failure ? html`<p class="trouble" role="alert">${this.poll.failure.message}</p>` : nothing}
+      ${failure ? html`<p class="trouble sentence" role="alert">${failure.message}</p>` : nothing}
       ${this.#stream ? this.#facts(this.#stream) : nothing}
       <div class=${panel === nothing ? 'desk' : 'desk parted'}>
-        ${this.reader.view()}
+        ${this.#stream ? this.reader.view() : html`<p class="empty">${isMissing ? this.session.limits || 'Its events appear here once it exists.' : ''}</p>`}
         ${panel === nothing ? nothing : html`<aside>${panel}</aside>`}
       </div>
-      ${this.#stream ? this.groups.view(scaleFor([this.#stream.seam], Date.now())) : nothing}
+      ${this.#stream ? this.groups.view(scaleFor([this.#stream.seam], Date.now()), this.#stream.erased_through) : nothing}
     `;
   }
 
   #panel() {
     const { panel, as } = this.place;
     return this.#opened
-      ? this.#opened.view(as, Boolean(this.#stream?.collecting))
+      ? this.#opened.view(as, this.#stream)
       : panel === 'append'
         ? this.append.view(this.#stream?.adopted)
-        : panel === 'settings'
+        : panel === 'settings' && this.#stream
           ? this.settings.view(this.#stream)
           : nothing;
   }

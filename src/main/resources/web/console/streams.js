@@ -1,7 +1,8 @@
 // The first screen: the streams of a folder on one time axis.
 
 import { html, nothing } from '../lit-html/lit-html.js';
-import { ask, json, streamPath, url } from './api.js';
+import { Action } from './action.js';
+import { json, send, streamPath, url } from './api.js';
 import { failingChecks } from './failing.js';
 import { count, duration, events, rate } from './format.js';
 import { Newest } from './newest.js';
@@ -13,7 +14,6 @@ import { Rates } from './rates.js';
 import { FolderSizes } from './sizes.js';
 import { axis, legend, scaleFor, tide } from './tide.js';
 import { folderRow, shortName, trail } from './tree.js';
-import { troubleMark } from './trouble.js';
 import { FolderBytes, SIZE_MEANS, sizeCell } from './usage.js';
 
 const PAGE = 100;
@@ -25,50 +25,54 @@ export class StreamsScreen {
   #sizes = new FolderSizes();
   #bytes = new FolderBytes();
   #creating = false;
-  #refused = null;
 
-  constructor(draw) {
-    this.draw = draw;
+  constructor(visit, session) {
+    this.visit = visit;
+    this.session = session;
     this.poll = null;
+    this.creation = new Action(visit);
     this.details = [
-      new Poll(1000, () => this.#newest.load(this.#page?.streams ?? []), draw),
-      new Poll(1000, () => this.#sizes.load([this.#page?.prefix, ...this.#page?.prefixes ?? []].filter(Boolean)), draw),
-      new Poll(1000, () => this.#page && this.#bytes.load(this.#page.prefix, this.#page.prefixes), draw),
-    ];
+      (turn, page) => this.#newest.load(turn, page.streams),
+      (turn, page) => this.#sizes.load(turn, [page.prefix, ...page.prefixes].filter(Boolean)),
+      (turn, page) => this.#bytes.load(turn, page.prefix, page.prefixes),
+    ].map(load => new Poll(visit, 1000, turn => this.#page && load(turn, this.#page)));
   }
 
   go({ filter = '', from = '', prefix = '', order = '', create }) {
     this.#creating = create !== undefined;
-    if (this.poll && filter === this.filter && from === this.from && prefix === this.prefix && order === this.order) {
+    if (!this.#creating) {
+      this.creation = new Action(this.visit);
+    }
+    const isSamePage = from === this.from && prefix === this.prefix && order === this.order;
+    if (isSamePage && filter === this.filter) {
       return;
     }
+    // The rows stay while somebody types a filter, or else they would flicker.
+    if (!isSamePage) {
+      this.#page = null;
+      scrollTo(0, 0);
+    }
     Object.assign(this, { filter, from, prefix, order });
-    this.poll?.close();
-    this.poll = new Poll(order ? 10_000 : 1000, () => this.#load(filter, from, prefix, order), this.draw);
-  }
-
-  close() {
-    this.poll.close();
-    this.details.forEach(poll => poll.close());
+    this.poll?.visit.end();
+    this.poll = new Poll(this.visit.part(), order ? 10_000 : 1000, turn => this.#load(turn));
   }
 
   /** A filter looks into all folders below. */
-  async #load(filter, from, prefix, order) {
+  async #load(turn) {
+    const { filter, from, prefix, order } = this;
     const which = filter ? { contains: filter } : { delimiter: '/' };
     const query = new URLSearchParams({ seam: true, limit: PAGE, ...which, ...(prefix && { prefix }), ...(from && { after: from }) });
-    const page = await (order ? quietest(query) : json(`v1/streams?${query}`));
-    if (filter === this.filter && from === this.from && prefix === this.prefix && order === this.order) {
-      page.streams.filter(stream => !stream.missing_members).forEach(stream => this.#rates.note(stream.stream, stream.appended));
-      const isNew = this.#page?.prefix !== prefix;
-      this.#page = { prefixes: [], ...page, prefix };
-      this.details.forEach(poll => isNew && poll.now());
-    }
+    const page = await (order ? quietest(turn, query) : json(turn, `v1/streams?${query}`));
+    page.streams.filter(stream => !stream.missing_members).forEach(stream => this.#rates.note(stream.stream, stream.appended));
+    const isNew = !this.#page;
+    this.#page = { prefixes: [], ...page, prefix };
+    this.details.forEach(poll => isNew && poll.now());
   }
 
   view() {
     const streams = this.#page?.streams ?? [];
     return html`
-      ${failingChecks()}
+      ${failingChecks(this.session.health.report)}
       <div class="head">
         <h1>${this.prefix ? trail(this.prefix) : 'Streams'}</h1>
         ${this.prefix ? html`<span class="size">${this.#sizes.of(this.prefix)}</span>` : nothing}
@@ -89,6 +93,7 @@ export class StreamsScreen {
 
   #table(streams) {
     const scale = scaleFor(streams, Date.now());
+    const mark = folder => this.session.trouble.mark(stream => stream.startsWith(folder));
     return html`
       ${streams.length > 0 ? legend(streams) : nothing}
       <table class="streams" role="table">
@@ -103,7 +108,7 @@ export class StreamsScreen {
           </tr>
         </thead>
         <tbody role="rowgroup">
-          ${this.#page.prefixes.map(folder => folderRow(folder, this.#page.prefix, this.#sizes.of(folder), this.#bytes.cell(folder)))}
+          ${this.#page.prefixes.map(folder => folderRow(folder, this.#page.prefix, this.#sizes.of(folder), mark(folder), this.#bytes.cell(folder)))}
           ${streams.map(stream => this.#row(stream, scale))}
         </tbody>
       </table>
@@ -114,7 +119,7 @@ export class StreamsScreen {
     const there = link({ stream: stream.stream });
     const pick = ms => go(link({ stream: stream.stream, from: Math.round(ms) }));
     return html`<tr role="row">
-      <th role="rowheader"><a href=${there} title=${stream.stream}>${shortName(stream.stream, this.#page.prefix)}</a>${troubleMark(name => name === stream.stream)}${stream.adopted ? adopted(stream.adopted) : nothing}${stream.spread ? spread(stream) : nothing}${stream.collect === undefined ? nothing : html`<small>collects ${stream.collect || 'all streams'}</small>`}${stream.finished ? html`<small>finished</small>` : nothing}</th>
+      <th role="rowheader"><a href=${there} title=${stream.stream}>${shortName(stream.stream, this.#page.prefix)}</a>${this.session.trouble.mark(name => name === stream.stream)}${stream.adopted ? adopted(stream.adopted) : nothing}${stream.spread ? spread(stream) : nothing}${stream.collect === undefined ? nothing : html`<small>collects ${stream.collect || 'all streams'}</small>`}${stream.finished ? html`<small>finished</small>` : nothing}</th>
       ${
         stream.unavailable
           ? html`<td role="cell" class="sea trouble" colspan="5">${stream.unavailable}</td>`
@@ -133,32 +138,34 @@ export class StreamsScreen {
     if (!this.#page || this.#page.missing_shards || this.#page.next) {
       return nothing;
     }
-    if (!this.filter && (this.prefix || this.from)) {
-      return html`<p class="empty">There is no stream here.</p>`;
+    const { limits } = this.session;
+    if (!this.filter && (this.prefix || this.from || limits)) {
+      return html`<p class="empty">${limits ? `No stream was found here. ${limits}` : 'There is no stream here.'}</p>`;
     }
     return this.filter
-      ? html`<p class="empty">No stream ${this.prefix ? 'in this folder ' : ''}has “${this.filter}” in its name.</p>`
+      ? html`<p class="empty">No stream ${this.prefix ? 'in this folder ' : ''}has “${this.filter}” in its name. ${limits}</p>`
       : html`<p class="empty">There is no stream yet. The first event creates one:<br>
           <code>curl -d '{"hello":"tide"}' -H 'Content-Type: application/json' ${url(streamPath('greetings', '/events'))}</code></p>`;
   }
 
   #newStream() {
-    const submit = async event => {
+    const { creation } = this;
+    const submit = event => {
       event.preventDefault();
       const name = new FormData(event.target).get('name');
-      try {
-        await ask(streamPath(name), { method: 'PUT' });
-        go(link({ stream: name }));
-      } catch (refused) {
-        this.#refused = refused.message;
-        this.draw();
-      }
+      creation.run(async visit => {
+        await send(visit, streamPath(name), { method: 'PUT' });
+        if (!this.visit.isOver) {
+          go(link({ stream: name }));
+        }
+        return '';
+      });
     };
     return html`<form class="card create" @submit=${submit}>
       <label>Name <input name="name" value=${this.prefix} required maxlength="200" autocomplete="off" data-focus></label>
-      <button class="main">Create</button>
+      <button class="main" aria-disabled=${creation.isBusy}>Create</button>
       <a class="button" role="button" href=${changed({ create: '' })}>Cancel</a>
-      ${this.#refused ? html`<p class="trouble" role="alert">${this.#refused}</p>` : nothing}
+      ${creation.failed ? html`<p class="trouble" role="alert">${creation.said}</p>` : nothing}
     </form>`;
   }
 }

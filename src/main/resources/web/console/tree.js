@@ -3,7 +3,7 @@
 // @ts-expect-error The build puts lit-html there.
 import { html } from '../lit-html/lit-html.js';
 import { link } from './place.js';
-import { troubleMark } from './trouble.js';
+import { visibleName } from './visible.js';
 
 /**
  * The title of a stream or a folder, with a link to each folder above it.
@@ -13,7 +13,7 @@ import { troubleMark } from './trouble.js';
 export function trail(name) {
   const parts = name.split(/(?<=\/)/);
   const above = parts.slice(0, -1).map((part, i) => html`<a class="up" href=${link({ prefix: parts.slice(0, i + 1).join('') })}>${part}</a>`);
-  return html`<a href="#" class="up">Streams</a> <span aria-hidden="true">/</span> ${above}${parts.at(-1)}`;
+  return html`<a href="#" class="up">Streams</a> <span aria-hidden="true">/</span> ${above}${visibleName(parts[parts.length - 1])}`;
 }
 
 /**
@@ -22,18 +22,19 @@ export function trail(name) {
  * @param {string} name
  * @param {string} prefix
  */
-export const shortName = (name, prefix) => (name.slice(prefix.length).trim() ? name.slice(prefix.length) : name);
+export const shortName = (name, prefix) => visibleName(name.slice(prefix.length) || name);
 
 /**
  * @param {string} folder
  * @param {string} prefix the folder above
  * @param {string} size
+ * @param {unknown} mark a remark on its groups
  * @param {unknown} bytes the last cell
  */
-export function folderRow(folder, prefix, size, bytes) {
+export function folderRow(folder, prefix, size, mark, bytes) {
   return html`<tr role="row" class="folder">
     <th role="rowheader" colspan="5">
-      <a href=${link({ prefix: folder })} title=${folder}>${shortName(folder, prefix)}</a><span class="size">${size}</span>${troubleMark(stream => stream.startsWith(folder))}
+      <a href=${link({ prefix: folder })} title=${folder}>${shortName(folder, prefix)}</a><span class="size">${size}</span>${mark}
     </th>
     ${bytes}
   </tr>`;

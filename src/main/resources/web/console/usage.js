@@ -49,10 +49,11 @@ export const sizeCell = stream => cell(sumOf(stream));
 /**
  * The sums of a folder and of those directly in it. A folder that the pages don't reach has none.
  *
+ * @param {import('./visit.js').Visit} visit
  * @param {string} prefix
  * @param {number} pagesMax
  */
-async function addUp(prefix, pagesMax) {
+async function addUp(visit, prefix, pagesMax) {
   /** @type {Map<string, Sum>} */
   const sums = new Map([[prefix, { archive: 0, live: 0, isWhole: true }]]);
   const query = new URLSearchParams({ seam: 'true', limit: String(LISTED), ...(prefix && { prefix }) });
@@ -61,7 +62,7 @@ async function addUp(prefix, pagesMax) {
   let lacksShards = false;
   for (let pages = 0; pages < pagesMax && next !== null; pages++) {
     /** @type {{streams: Listed[], next: string | null, missing_shards?: number[]}} */
-    const page = await json(`v1/streams?${query}`);
+    const page = await json(visit, `v1/streams?${query}`);
     for (const stream of page.streams) {
       const one = sumOf(stream);
       const slash = stream.stream.indexOf('/', prefix.length);
@@ -87,28 +88,26 @@ export class FolderBytes {
   #untilMs = 0;
 
   /**
+   * @param {import('./visit.js').Visit} visit
    * @param {string} prefix the open folder
    * @param {string[]} folders those in it that the page shows
    */
-  async load(prefix, folders) {
+  async load(visit, prefix, folders) {
     const page = JSON.stringify([prefix, folders[0]]);
     if (page === this.#page && Date.now() < this.#untilMs) {
       return;
     }
     const beganMs = Date.now();
-    this.#page = page;
-    this.#untilMs = beganMs + FRESH_MS;
-    const sums = await addUp(prefix, PAGES_MAX);
+    const sums = await addUp(visit, prefix, PAGES_MAX);
     for (const folder of folders.filter(one => !sums.has(one))) {
-      const sum = page === this.#page ? (await addUp(folder, 1)).get(folder) : undefined;
+      const sum = (await addUp(visit, folder, 1)).get(folder);
       if (sum) {
         sums.set(folder, sum);
       }
     }
-    if (page === this.#page) {
-      this.#sums = sums;
-      this.#untilMs = Date.now() + FRESH_MS + REST_FACTOR * (Date.now() - beganMs);
-    }
+    this.#page = page;
+    this.#sums = sums;
+    this.#untilMs = Date.now() + FRESH_MS + REST_FACTOR * (Date.now() - beganMs);
   }
 
   /** @param {string} folder */

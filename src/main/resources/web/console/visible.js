@@ -6,6 +6,8 @@ const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0]/u;
 const HARMLESS = /[\t\n]|\r\n|(?<=[^\p{ASCII}\p{Cf}])[\u200c\u200d](?=[^\p{ASCII}\p{Cf}])|\u{1f3f4}[\u{e0061}-\u{e007a}]{4,6}\u{e007f}/u;
 const EITHER = new RegExp(`(${HARMLESS.source})|${INVISIBLE.source}`, 'gu');
 
+const BLANK = /^[\p{Z}\p{Default_Ignorable_Code_Point}\u2800]+$/u;
+
 /** The end of a template's text before a value that is used, not read. */
 const NOT_SHOWN = /\s(?:href|value|\.\w+|data-[\w-]+)="?$/;
 
@@ -21,6 +23,13 @@ function escaped(character) {
 export function visible(text) {
   return INVISIBLE.test(text) ? text.replace(EITHER, (found, harmless) => harmless ?? escaped(found)) : text;
 }
+
+/**
+ * Escapes a name that would look like nothing, such as a space.
+ *
+ * @param {string} name
+ */
+export const visibleName = name => (BLANK.test(name) ? escaped(name) : name);
 
 /**
  * A view of lit-html with all its texts made visible, also those of nested templates and lists.

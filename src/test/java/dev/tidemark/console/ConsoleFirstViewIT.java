@@ -130,7 +130,7 @@ class ConsoleFirstViewIT {
     void anAdminWhoSignsInSeesTheNoteWithoutWaitingForThePoll() throws Exception {
         String withoutPolls = """
                 const later = setTimeout;
-                window.setTimeout = (work, ms) => (ms >= 5000 ? 0 : later(work, ms));""";
+                window.setTimeout = (work, ms) => (ms >= 3000 ? 0 : later(work, ms));""";
         Path tokens = dir.resolve("tokens.yaml");
         String token = adminToken(tokens);
         try (BrowserPage page = new BrowserPage(withoutPolls);

@@ -532,7 +532,8 @@ class ConsoleIT {
     void aTokenThatMayOnlyReadShowsEventsAndSaysWhatItMayNot(@TempDir Path dir) throws Exception {
         TokensFile tokens = new TokensFile(dir.resolve("tokens.yaml"));
         String admin = tokens.create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
-        String reader = tokens.create("reader", new Rights(List.of(""), List.of(), false, false), Long.MAX_VALUE);
+        String reader =
+                tokens.create("reader", new Rights(List.of("guarded"), List.of(), false, false), Long.MAX_VALUE);
         Map<String, String> environment =
                 Map.of("TIDEMARK_AUTH_TOKENS_FILE", dir.resolve("tokens.yaml").toString());
         try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
@@ -546,7 +547,7 @@ class ConsoleIT {
             page.awaits("document.activeElement.name === 'token'");
             page.type(reader);
             page.press("Enter");
-            page.awaits("document.querySelector('.events').innerText.includes(`{\"n\":1}`)");
+            page.awaits("document.querySelector('.events')?.innerText.includes(`{\"n\":1}`)");
             page.value("document.querySelector('form .main').click()");
             page.awaitText("no right to write");
             page.open(server.url() + "/#screen=server");

@@ -379,8 +379,8 @@ class ConsoleSearchIT {
     @Test
     void aTokenSearchesAndDownloads(@TempDir Path dir) throws Exception {
         Path file = dir.resolve("tokens.yaml");
-        String token =
-                new TokensFile(file).create("user", new Rights(List.of(""), List.of(""), false, false), Long.MAX_VALUE);
+        String token = new TokensFile(file)
+                .create("user", new Rights(List.of("a/"), List.of("a/"), false, false), Long.MAX_VALUE);
         try (ServerProcess server =
                 ServerProcess.start(dir.resolve("data"), Map.of("TIDEMARK_AUTH_TOKENS_FILE", file.toString()))) {
             Api api = server.api();
@@ -389,7 +389,7 @@ class ConsoleSearchIT {
                     .header("Content-Type", "application/x-ndjson")
                     .POST(HttpRequest.BodyPublishers.ofString(line(1) + "\n" + line(NEEDLE)));
             assertEquals(201, api.send(events).status());
-            load(server.url() + "/#stream=a/b&search=full");
+            page.open(server.url() + "/#stream=a/b&search=full");
             page.awaits("document.activeElement.name === 'token'");
             page.type(token);
             page.press("Enter");

@@ -15,6 +15,9 @@ import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,7 +51,7 @@ class ConsoleTextsIT {
 
     @BeforeAll
     static void copyModules() throws Exception {
-        for (String name : List.of("csv.js", "ids.js", "json.js", "query.js")) {
+        for (String name : List.of("csv.js", "format.js", "goto.js", "ids.js", "json.js", "query.js")) {
             Files.copy(Path.of("src/main/resources/web/console", name), modules.resolve(name));
         }
         Files.writeString(modules.resolve("package.json"), "{\"type\":\"module\"}");
@@ -58,6 +61,8 @@ class ConsoleTextsIT {
     private static JsonArray map(List<?> inputs, String function) throws Exception {
         Path script = Files.writeString(modules.resolve("run.js"), """
                 import { Csv } from './csv.js';
+                import { missing } from './format.js';
+                import { placeFor } from './goto.js';
                 import { idBefore, rankOf } from './ids.js';
                 import { endOf, fieldsOf, tokensOf } from './json.js';
                 import { conditionOf, filterOf, forOlderNode, narrowed } from './query.js';
@@ -118,6 +123,71 @@ class ConsoleTextsIT {
             assertTrue(matches(filter, payload), payload);
         }
         assertFalse(matches(filter, "C:\\cafe"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "“no route”",
+                "„no route“",
+                "«no route»",
+                "‘no route’",
+                "\"no route”",
+                "“to”:“no",
+                "isn’t “no route”"
+            })
+    void curlyQuotesSearchAsStraightOnesDo(String search) throws Exception {
+        String filter = map(List.of(search), "filterOf").getString(0);
+        assertTrue(matches(filter, "{\"to\":\"no route\",\"it\":\"isn't\"}"), filter);
+        assertFalse(matches(filter, "{\"to\":\"route no\",\"it\":\"isn't\"}"), filter);
+    }
+
+    @Test
+    void goToTakesEachTimeThatExistsAndNoOther() throws Exception {
+        List<String> texts = new ArrayList<>();
+        List<String> expected = new ArrayList<>();
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Random random = new Random(seed);
+            int[] at = {
+                2020 + random.nextInt(9),
+                random.nextInt(14),
+                (26 + random.nextInt(9)) % 33,
+                random.nextInt(26),
+                random.nextInt(63)
+            };
+            String form = random.nextBoolean() ? "%d-%02d-%02dT%02d:%02d" : "%d-%d-%d %d:%02d";
+            String zone = List.of("Z", "+01:00", "-0330", "+05").get(random.nextInt(4));
+            texts.add(form.formatted(at[0], at[1], at[2], at[3], at[4]) + ":07.25" + zone);
+            try {
+                expected.add(String.valueOf(
+                        OffsetDateTime.of(at[0], at[1], at[2], at[3], at[4], 7, 250_000_000, ZoneOffset.of(zone))
+                                .toInstant()
+                                .toEpochMilli()));
+            } catch (DateTimeException none) {
+                expected.add("none");
+            }
+        }
+        assertEquals(
+                expected,
+                map(texts, "text => String(placeFor(text)?.from ?? 'none')").getList());
+        assertEquals(
+                List.of("8:48", "8:48", "0:0", "none", "none", "none"),
+                map(
+                                List.of("2027-01-08 8:48", "8:48", "2028-02-29", "2027-02-31", "24:30", "8:60"),
+                                "text => (to => to ? `${new Date(to.from).getHours()}:${new Date(to.from).getMinutes()}` : 'none')(placeFor(text))")
+                        .getList());
+    }
+
+    @Test
+    void aGapIsErasedAsFarAsTheErasureReaches() throws Exception {
+        assertEquals(
+                Stream.of("removed by retention", "erased or removed by retention", "erased", "erased")
+                        .map(reason -> "Some events here are " + reason)
+                        .toList(),
+                map(
+                                List.of("3-0", "4-0", "7-0", "9-0"),
+                                "through => missing({ reason: 'expired', from: '3-0', to: '7-0' }, through)")
+                        .getList());
     }
 
     @Test

@@ -66,6 +66,11 @@ record ChromiumProcess(Process process, Path profile) implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        end(process, profile);
+    }
+
+    /** Kills a browser with all its processes, and deletes its profile. */
+    static void end(Process process, Path profile) throws IOException {
         List<ProcessHandle> all = new ArrayList<>(process.descendants().toList());
         all.add(process.toHandle());
         all.forEach(ProcessHandle::destroyForcibly);
