@@ -294,5 +294,8 @@ class ConsoleStreamIT {
                   size.selectNodeContents(document.querySelector('.folder .bytes'));
                   return size.getBoundingClientRect().right < document.querySelector('thead .number').getBoundingClientRect().left;
                 })()"""));
+        open("#stream=phone/b&panel=append");
+        page.awaitText("--data-binary");
+        assertEquals(0, page.value("document.documentElement.scrollWidth - document.documentElement.clientWidth"));
     }
 }

@@ -26,6 +26,7 @@ final class FirefoxTab implements Tab {
             user_pref("network.connectivity-service.enabled", false);
             user_pref("browser.download.alwaysOpenPanel", false);
             user_pref("general.smoothScroll", false);
+            user_pref("devtools.jsonview.enabled", false);
             """;
 
     /** BiDi reports neither WebSockets nor violations of a policy, so the page does. */
