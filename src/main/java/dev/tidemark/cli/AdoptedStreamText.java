@@ -1,9 +1,9 @@
 package dev.tidemark.cli;
 
+import dev.tidemark.cli.terminal.LocalZone;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.wire.JsonFields;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
@@ -109,7 +109,7 @@ final class AdoptedStreamText {
     String shown() {
         StringBuilder text = new StringBuilder(name + "   adopted, " + state + "   archived " + count(archived)
                 + " since "
-                + TIME.format(Instant.ofEpochMilli(stream.number("created", 0)).atZone(ZoneId.systemDefault()))
+                + TIME.format(Instant.ofEpochMilli(stream.number("created", 0)).atZone(LocalZone.get()))
                 + "   in Redis " + count(adopted.number("in_redis", 0)) + "   behind "
                 + count(adopted.number("behind", 0)) + "   missing " + count(adopted.number("lost", 0)) + "\n");
         if (!trouble().isEmpty()) {

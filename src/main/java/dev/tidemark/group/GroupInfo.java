@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param read number of the stream's events up to the position; null whenever {@code behind} is
  * @param consumers sorted by name; empty in a list of groups
  * @param trouble a text that explains why takes deliver nothing new; empty if nothing is wrong
- * @param oldestPendingMs age of the lowest pending event; 0 if there is none, and null if that isn't known
+ * @param oldestPendingMs longest time since a pending event's first delivery; 0 if there is none, and null if that isn't known
  * @param waiting null unless the group has {@code order_key}
  * @param scheduled null unless the group has {@code due_at} or scheduled events
  */

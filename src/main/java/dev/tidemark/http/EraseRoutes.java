@@ -33,11 +33,7 @@ final class EraseRoutes {
     void old(Exchange exchange, StreamName name) {
         Parameters parameters = Parameters.of(exchange.target.query(), List.of("before", "to"));
         String before = parameters.text("before");
-        Long toMs = parameters.timeMs("to");
-        String doubt = parameters.doubtedTime(PlausibleTimes.ofCutoff(clock.wallMs()), "to");
-        if (doubt != null) {
-            throw Problem.badParameter("to", doubt + " Nothing was erased");
-        }
+        Long toMs = parameters.timeMs("to", PlausibleTimes.ofCutoff(clock.wallMs()));
         if (before != null && toMs == null) {
             respond(exchange, name, "the events before " + before, erasures.before(name, before));
         } else if (before == null && toMs != null) {

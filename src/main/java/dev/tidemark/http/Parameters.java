@@ -172,28 +172,23 @@ public final class Parameters {
     /** The bound of a range in Unix milliseconds, not below 0, as {@link TimeText#parseBound} reads it; null if the parameter is absent. */
     @Nullable
     Long timeMs(String name) {
+        return timeMs(name, PlausibleTimes.ANY);
+    }
+
+    /** Like {@link #timeMs(String)}, with other bounds for a bare number. */
+    @Nullable
+    Long timeMs(String name, PlausibleTimes plausible) {
         String value = text(name);
         if (value == null) {
             return null;
         }
         try {
-            return Math.max(0, TimeText.parseBound(BARE_OFFSET.matcher(value).replaceFirst("+$1")));
+            long ms = TimeText.parseBound(BARE_OFFSET.matcher(value).replaceFirst("+$1"));
+            plausible.check(value);
+            return Math.max(0, ms);
         } catch (Problem e) {
             throw Problem.badParameter(name, "parameter '" + name + "': " + e.detail())
                     .causedBy(e);
         }
-    }
-
-    /** Returns a warning for the first of these time parameters that is probably a mistake; null if none is. */
-    @Nullable
-    String doubtedTime(PlausibleTimes plausible, String... names) {
-        for (String name : names) {
-            String value = text(name);
-            String doubt = value == null ? null : plausible.doubt(value);
-            if (doubt != null) {
-                return "Parameter '" + name + "': " + doubt;
-            }
-        }
-        return null;
     }
 }

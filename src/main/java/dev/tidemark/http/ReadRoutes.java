@@ -12,7 +12,6 @@ import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.Searcher;
@@ -223,7 +222,7 @@ final class ReadRoutes {
                         form,
                         control,
                         limits.pageBytesMax())
-                .start(parameters.filter(), parameters.doubtedTime(PlausibleTimes.ANY, "from", "to"));
+                .start(parameters.filter());
     }
 
     // ---- one event

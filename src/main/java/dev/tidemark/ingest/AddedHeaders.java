@@ -21,7 +21,7 @@ final class AddedHeaders {
     /**
      * The events with all their headers; the same list if they have none. The caller checks the right to import.
      *
-     * @param kept see {@link BodyOptions#kept}
+     * @param kept see {@link BodyOptions#added}
      * @throws Problem bad request, or too large
      */
     static List<NewEvent> to(

@@ -17,26 +17,47 @@ import org.jspecify.annotations.Nullable;
  *
  * @param split true if each element of an array is an event ({@code split=true})
  * @param cloudEvent the attributes to store with the body ({@code cloudevent=true}), else null
- * @param dropsCloudEvent true if the headers hold a CloudEvent's attributes, and the request doesn't ask to store them
+ * @param attributes the headers that each event gets for a CloudEvent of binary mode, without {@code cloudevent=true}
  * @param kept the request's headers that each event gets; null without the parameter {@code headers}
  */
 public record BodyOptions(
         boolean split,
         @Nullable CloudEvent cloudEvent,
-        boolean dropsCloudEvent,
+        Map<String, String> attributes,
         @Nullable Map<String, String> kept) {
-    public static final BodyOptions NONE = new BodyOptions(false, null, false, null);
+    public static final BodyOptions NONE = new BodyOptions(false, null, Map.of(), null);
 
     /** Reads the options of a request from its parameters and headers. */
     public static BodyOptions of(
             boolean split, boolean cloudEvent, MultiMap headers, @Nullable Map<String, String> kept) {
         if (!cloudEvent) {
-            boolean drops = headers.contains(CloudEvent.VERSION);
-            return split || drops || kept != null ? new BodyOptions(split, null, drops, kept) : NONE;
+            Map<String, String> attributes = attributes(headers);
+            return split || !attributes.isEmpty() || kept != null
+                    ? new BodyOptions(split, null, attributes, kept)
+                    : NONE;
         }
         CloudEvent binary = CloudEvent.of(headers, headers.get("Content-Type"));
         // A CloudEvent of binary mode is one event, also if its data is an array.
-        return new BodyOptions(split && binary == null, binary, false, kept);
+        return new BodyOptions(split && binary == null, binary, Map.of(), kept);
+    }
+
+    private static Map<String, String> attributes(MultiMap headers) {
+        try {
+            return CloudEvent.asHeaders(headers);
+        } catch (Problem e) {
+            throw BodyReading.storedNothing(e);
+        }
+    }
+
+    /** All headers that each event gets from the request; null for none. */
+    @Nullable
+    Map<String, String> added() {
+        if (attributes.isEmpty()) {
+            return kept;
+        }
+        Map<String, String> all = new TreeMap<>(attributes);
+        all.putAll(kept == null ? Map.of() : kept);
+        return all;
     }
 
     /**

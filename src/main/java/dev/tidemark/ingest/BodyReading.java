@@ -113,7 +113,7 @@ final class BodyReading {
             return Event.NO_TIME;
         }
         try {
-            return TimeText.parse(header);
+            return TimeText.parseClaimed(header);
         } catch (Problem e) {
             throw e.with("parameter", "Event-Time");
         }

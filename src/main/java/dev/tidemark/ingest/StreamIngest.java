@@ -150,7 +150,8 @@ public final class StreamIngest implements Ingest {
             throw Problem.badParameter(
                     "headers", "parameter 'headers' needs an event, because a finish takes no headers");
         }
-        List<NewEvent> events = request.life().around(AddedHeaders.to(data, kept, sender, parser));
+        List<NewEvent> events =
+                request.life().around(AddedHeaders.to(data, request.options().added(), sender, parser));
         byte[] said = cloudEvent == null ? body : events.get(0).payload();
         if (events.get(0).importId() != null && !request.mayImport()) {
             throw new Problem(
@@ -175,9 +176,6 @@ public final class StreamIngest implements Ingest {
     }
 
     private static @Nullable String hint(AppendRequest request, BodyFormat format, byte[] body, List<NewEvent> events) {
-        if (request.options().dropsCloudEvent()) {
-            return "Headers aren't stored, so the CloudEvent's attributes were left out. Add ?cloudevent=true to keep them.";
-        }
         return events.size() == 1 ? BodyAdvice.ofOneEvent(format, request.contentType() != null, body) : null;
     }
 

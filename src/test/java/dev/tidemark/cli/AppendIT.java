@@ -404,7 +404,7 @@ class AppendIT {
                         413,
                         "\"title\":\"Too large\",\"detail\":\"line 2 is\",\"line\":2,\"limit\":\"limits.event_bytes\",\"max\":5")
                 : keep(request));
-        assertEquals(0, run.input("1\n\n\"large\"\n3\n").at(server, "append", "s"), run::err);
+        assertEquals(1, run.input("1\n\n\"large\"\n3\n").at(server, "append", "s"), run::err);
         assertEquals(List.of("1", "3"), stored);
         assertEquals("s: 2 events, first E1, last E2; 1 line left out\n", run.out());
         assertTrue(run.err().contains("413 too large: line 3 is"), run.err());

@@ -111,7 +111,8 @@ class HeadersOptionIT {
 
     @Test
     void theSummaryTellsARefusedEnvelopeFromALineThatIsNotJson() {
-        String summary = run("{\"headers\":{\"attempt\":2},\"data\":2}\nno json\n", "append refused --envelopes");
+        String summary = run(
+                "{\"headers\":{\"attempt\":2},\"data\":2}\nno json\n", "append refused --envelopes --bad-lines text");
         assertTrue(
                 summary.endsWith(
                         "; 1 line isn't JSON and is stored as text; 1 line is refused as it is, and is stored as text\n"),

@@ -275,9 +275,7 @@ class InputIT {
                 "Content-Type",
                 JSON
             };
-            assertSays(
-                    "?cloudevent=true",
-                    post("", "[9.50]".getBytes(UTF_8), headers).json().getString("hint"));
+            assertEquals(201, post("", "[9.50]".getBytes(UTF_8), headers).status());
             assertEquals(List.of("[9.50]"), taken());
 
             assertEquals(
@@ -365,11 +363,11 @@ class InputIT {
             }
             assertSays(
                     "2612-",
-                    SERVER.api().get(events + "from=20261225120000").json().getString("hint"));
+                    SERVER.api().get(events + "from=20261225120000").json().getString("detail"));
             assertSays(
                     "1970-01-01",
-                    SERVER.api().get(events + "to=20261226").json().getString("hint"));
-            assertSays("\"hint\"", SERVER.api().ndjson(events + "from=2026").text());
+                    SERVER.api().get(events + "to=20261226").json().getString("detail"));
+            assertEquals(400, SERVER.api().ndjson(events + "from=2026").status());
             assertSays(
                     "zone is missing",
                     SERVER.api().get(events + "to=2026-01-01%2010:00").text());

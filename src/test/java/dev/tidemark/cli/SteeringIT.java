@@ -258,7 +258,7 @@ class SteeringIT {
             assertHas(run("groups", "move", "times", "g", time).err(), "'" + time + "' is 20");
             assertEquals(List.of(1), group.rest(), time);
         }
-        assertHas(run("groups", "move", "times", "g", "2025-01-01").err(), "a date alone is UTC");
+        assertHas(run("groups", "move", "times", "g", "2025-01-01").err(), "is 2025-01-01 00:00:00.000");
         assertEquals("", run("groups", "move", "times", "g", "earliest").err());
         for (String wrong : List.of("soon", "7", "20260131")) {
             run(new Run(), wrong.equals("soon") ? 1 : 2, "groups", "move", "times", "g", wrong);

@@ -248,7 +248,6 @@ class FailingJobsIT {
             command.addAll(Command.command(words(
                     "shielded",
                     "--shield",
-                    "--line-end",
                     "--",
                     "sh",
                     "-c",

@@ -397,7 +397,7 @@ class WorkersIT {
                     .start();
 
             assertEquals(ServerProcess.TERMINATED, process.waitFor());
-            assertEquals("0", Files.readString(out));
+            assertEquals("0\n", Files.readString(out));
             assertEquals(List.of(1, 2, 0), group.counts());
             assertEquals("due", group.pending("").get(0).getString("state"));
         }

@@ -70,7 +70,8 @@ class DueAtTest extends OneGroup {
         assertEquals(List.of(), now(groups.claim(id, any)).events());
         elapse(2_001);
         assertEquals("3x1", take("x", 9));
-        assertEquals(2_000, show().oldestPendingMs());
+        // Job 3 counts from its delivery, and job 2 from its due time.
+        assertEquals(1_000, show().oldestPendingMs());
         settle(Verb.ACK, "x", 3);
         assertEquals("2x1", take("x", 9));
         assertEquals(0, show().mismatches());
@@ -123,6 +124,11 @@ class DueAtTest extends OneGroup {
             value = {
                 "'2040-01-01T00:00:00', no zone",
                 "1800, neither",
+                "208001010900, neither",
+                "'208001010900', neither",
+                "2080010109, neither",
+                "3101010900, neither",
+                "20800101090, neither",
                 "true, neither",
                 "{}, neither",
                 "'', neither",

@@ -104,4 +104,23 @@ class GivingBackTest extends OneGroup {
         assertEquals(before + 5_000, show().oldestPendingMs());
         assertEquals(0, show().behindMs());
     }
+
+    @Test
+    void anOldEventIsPendingOnlySinceItsFirstDelivery() {
+        append("a");
+        append("b");
+        create("ack_wait", "1h");
+        elapse(86_400_000);
+        assertEquals("1x1", take("x", 1));
+        assertEquals(0, show().oldestPendingMs());
+        settle(Verb.REJECT, "x", 1);
+        elapse(60_000);
+        assertEquals("2x1", take("x", 1));
+        elapse(5_000);
+        settle(Verb.RETRY, "", 1);
+        assertEquals(5_000, show().oldestPendingMs(), "the retried event is younger than the held one");
+        settle(Verb.ACK, "x", 2);
+        elapse(2_000);
+        assertEquals(2_000, show().oldestPendingMs(), "an event that no worker takes ages too");
+    }
 }

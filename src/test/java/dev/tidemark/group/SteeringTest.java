@@ -79,7 +79,7 @@ class SteeringTest extends OneGroup {
     }
 
     @ParameterizedTest
-    @CsvSource({"1209600000,1x1,years before", "203103300230,1x1,years before", "2592000000,'',decades after"})
+    @CsvSource({"1209600000,1x1,years before", "2592000000,'',decades after"})
     void anOddDueTimeIsKeptAndReported(long at, String delivered, String warning) {
         world.append(("{\"at\":" + at + "}").getBytes(UTF_8), 0);
         create("due_at", "@.at");

@@ -93,7 +93,7 @@ class LargeReadIT {
     }
 
     private static void nothingMatches(Api api) {
-        for (String range : List.of("from=2001-01-01T00:00:00Z&to=2002-01-01T00:00:00Z", "to=1000")) {
+        for (String range : List.of("from=2001-01-01T00:00:00Z&to=2002-01-01T00:00:00Z", "to=999")) {
             long startNs = System.nanoTime();
             Api.Answer answer = api.get(Api.stream("s") + "/events?" + range);
             assertEquals(200, answer.status(), answer.text());

@@ -303,11 +303,10 @@ class RangesIT {
                 400,
                 api().get("/v1/streams/border/events?after=" + ids.get(2) + "&before=" + ids.get(0))
                         .status());
-        assertEquals(
-                400, api().get("/v1/streams/border/events?from=2000&to=1000").status());
+        assertEquals(400, api().get("/v1/streams/border/events?from=200&to=100").status());
         assertEquals(
                 List.of(), api().events("/v1/streams/border/events?after=" + ids.get(0) + "&before=" + ids.get(1)));
-        assertEquals(List.of(), api().events("/v1/streams/border/events?from=1000&to=1000"));
+        assertEquals(List.of(), api().events("/v1/streams/border/events?from=100&to=100"));
         assertEquals(List.of(), api().events("/v1/streams/border/events?from=2100-01-01T00:00:00Z"));
     }
 

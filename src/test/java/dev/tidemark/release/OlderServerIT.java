@@ -361,8 +361,8 @@ class OlderServerIT extends NewerFormatContract {
         for (String jar : List.of(ServerProcess.jar(), jar())) {
             try (ServerProcess server = ServerProcess.launchJar(jar, data, settings, "serve", "--port", "0")) {
                 server.awaitReady();
-                Api.Answer response = Release.append(
-                        server.api(), "s", "1", "Idempotency-Key", "k", "traceparent", "t", "ce-specversion", "1.0");
+                Api.Answer response =
+                        Release.append(server.api(), "s", "1", "Idempotency-Key", "k", "traceparent", "t");
                 assertEquals(reads.isEmpty() ? 201 : 200, response.status());
                 reads.add(response.text().replace("true", "false")
                         + server.api()

@@ -144,6 +144,17 @@ public final class AppendCommand extends StreamCommand {
             input.sendWhole(run, type == null ? ContentType.JSON : type, outcome);
         } else {
             input.sendLines(run, bufferBytes, LineStep.NONE, outcome);
+            checkNothingSpoiled(run.tally());
+        }
+    }
+
+    /** Fails a run that has gone on after bad lines, unless the user has chosen what became of them. */
+    private void checkNothingSpoiled(AppendTally tally) {
+        if (tally.skipped() > 0 && badLines != BadLines.skip) {
+            throw CommandFailure.refused("not all lines are stored; --bad-lines skip accepts that");
+        }
+        if (tally.texts() > 0 && envelopes && badLines == null) {
+            throw CommandFailure.refused("not all lines are stored as envelopes; --bad-lines text accepts that");
         }
     }
 

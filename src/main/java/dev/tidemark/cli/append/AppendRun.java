@@ -2,6 +2,7 @@ package dev.tidemark.cli.append;
 
 import dev.tidemark.cli.history.ExportNotes;
 import dev.tidemark.cli.history.ExportedGap;
+import dev.tidemark.cli.input.TextInput;
 import dev.tidemark.cli.logs.Follower;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
@@ -174,6 +175,10 @@ public final class AppendRun {
         return rules;
     }
 
+    AppendTally tally() {
+        return done;
+    }
+
     InputAdvice advice() {
         return advice;
     }
@@ -219,7 +224,7 @@ public final class AppendRun {
      */
     public void send(LineReader input, LineStep step, Supplier<String> share) throws IOException {
         try {
-            for (byte[] line = input.next(); line != null; line = input.next()) {
+            for (byte[] line = TextInput.next(input); line != null; line = TextInput.next(input)) {
                 byte[] sent = stepped(step, input.number(), line);
                 if (sent == null) {
                     gap.skipped(line);
@@ -228,7 +233,7 @@ public final class AppendRun {
                 } else {
                     take(input.number(), sent);
                 }
-                if (key == null && !input.ready()) {
+                if (key == null && !TextInput.isReady(input)) {
                     sendLines();
                 }
                 terminal.progress(() -> done.events() + " events" + share.get());
@@ -501,7 +506,8 @@ public final class AppendRun {
         if (rules.badLines() == BadLines.fail || bad.isEmpty() || isAboutHeaders) {
             throw failure(refused, batch);
         }
-        if (done.skipped() == 0) {
+        // A followed file has no end at which the count would show, so each unasked loss gets its note.
+        if (done.skipped() == 0 || rules.badLines() != BadLines.skip) {
             terminal.note("some lines can't be stored as they are, and are counted at the end; the first: "
                     + withOwnHint(CommandFailure.refusal(refused, batch::numberOf), refused));
         }

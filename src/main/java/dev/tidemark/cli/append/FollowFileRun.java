@@ -1,6 +1,7 @@
 package dev.tidemark.cli.append;
 
 import dev.tidemark.cli.events.StopSignal;
+import dev.tidemark.cli.input.TextInput;
 import dev.tidemark.cli.logs.FollowState;
 import dev.tidemark.cli.logs.Follower;
 import dev.tidemark.cli.logs.LogFile;
@@ -74,6 +75,9 @@ final class FollowFileRun {
                             ? "following " + path + "; the place reached is kept in " + statePath
                             : "there is no file " + path + " yet; waiting for it");
             follow(state, last);
+        } catch (OutOfMemoryError e) {
+            throw CommandFailure.refused("can't follow " + path + ": "
+                    + TextInput.exceedsHeap("a line", e).getMessage());
         } catch (IOException e) {
             throw CommandFailure.refused("can't follow " + path + ": " + e);
         }

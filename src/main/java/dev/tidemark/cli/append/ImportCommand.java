@@ -12,6 +12,7 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
 import java.time.DateTimeException;
 import java.time.ZoneId;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -79,14 +80,14 @@ public final class ImportCommand extends StreamCommand {
         if (byTime && !input.isPipe()) {
             // Check the whole file first. If a history were stored up to a line that is out of order, the sorted file
             // couldn't complete it.
-            TimeIds trial = timeIds();
+            TimeIds trial = timeIds(note -> {});
             input.check(
                     run,
                     (number, line) -> ExportNotes.isNoEvent(line)
                             ? null
                             : trial.next(number, line).payload());
         }
-        TimeIds ids = byTime ? timeIds() : null;
+        TimeIds ids = byTime ? timeIds(terminal::note) : null;
         try (StoredEvents stored = server.ask(
                 failed -> !failed.type().equals(TidemarkException.NOT_CONNECTED),
                 client -> new StoredEvents(client, name))) {
@@ -95,16 +96,17 @@ public final class ImportCommand extends StreamCommand {
                     run,
                     InputFile.bufferBytes(null),
                     lines::apply,
-                    () -> name + ": " + run.summary()
-                            + (lines.skipped() == 0
-                                    ? ""
-                                    : "; passed over " + lines.skipped() + " that the stream has already"));
+                    () -> name + ": " + run.summary() + lines.summary());
+        } finally {
+            if (ids != null) {
+                ids.ended();
+            }
         }
     }
 
-    private TimeIds timeIds() {
+    private TimeIds timeIds(Consumer<String> notes) {
         try {
-            return new TimeIds(timeField, timeZone == null ? null : ZoneId.of(timeZone));
+            return new TimeIds(timeField, timeZone == null ? null : ZoneId.of(timeZone), notes);
         } catch (DateTimeException e) {
             throw CommandFailure.usage("--time-zone: '" + Problem.quote(String.valueOf(timeZone))
                     + "' isn't a zone; allowed is UTC, an offset such as +01:00, or a region such as Europe/Paris");

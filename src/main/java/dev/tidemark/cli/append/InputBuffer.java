@@ -1,6 +1,7 @@
 package dev.tidemark.cli.append;
 
 import dev.tidemark.cli.input.BlockInput;
+import dev.tidemark.cli.input.TextInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
@@ -61,6 +62,9 @@ public final class InputBuffer extends BlockInput {
             }
         } catch (IOException e) {
             broken = e;
+        } catch (OutOfMemoryError e) {
+            // A long line has filled the heap. Without a failure, the reading thread would wait for ever.
+            broken = TextInput.exceedsHeap("a line", e);
         }
         synchronized (this) {
             ended = true;

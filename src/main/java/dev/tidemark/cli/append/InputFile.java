@@ -41,11 +41,13 @@ final class InputFile {
     void check(AppendRun run, LineStep step) {
         try (InputStream raw = open()) {
             LineReader lines = new LineReader(new TextInput(raw, run.rules().split(), false), TextInput.LINE_BYTES_MAX);
-            for (byte[] line = lines.next(); line != null; line = lines.next()) {
+            for (byte[] line = TextInput.next(lines); line != null; line = TextInput.next(lines)) {
                 var unused = step.apply(lines.number(), line);
             }
         } catch (IOException e) {
             throw unreadable(e, run.report());
+        } catch (OutOfMemoryError e) {
+            throw unreadable(TextInput.exceedsHeap("a line", e), run.report());
         } catch (CommandFailure e) {
             throw run.ended(e);
         }
@@ -91,6 +93,8 @@ final class InputFile {
     private void runAndReport(StopSignal.Sending sending, Supplier<String> outcome) throws IOException {
         try {
             sending.run();
+        } catch (OutOfMemoryError e) {
+            throw TextInput.exceedsHeap("an event", e);
         } finally {
             terminal.clearProgress();
         }

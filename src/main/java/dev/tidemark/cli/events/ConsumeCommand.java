@@ -71,10 +71,14 @@ public final class ConsumeCommand extends StreamCommand {
     private boolean untilDone;
 
     @Option(
-            names = "--line-end",
-            description =
-                    "End COMMAND's input with a line end, which the shell's 'read' needs (default: the exact payload).")
-    private boolean lineEnd;
+            names = "--exact",
+            description = "Pass COMMAND the exact payload (default: JSON and text end with a line end).")
+    private boolean exact;
+
+    @Option(
+            names = "--at-most-once",
+            description = "Print into a pipe, although the acknowledged events in it are lost if its reader fails.")
+    private boolean atMostOnce;
 
     @Option(
             names = "--shield",
@@ -113,8 +117,15 @@ public final class ConsumeCommand extends StreamCommand {
         if (!command.isEmpty() && spec != null && !isCommandAfterDashes(spec)) {
             throw CommandFailure.usage("put -- before the command: tidemark consume STREAM GROUP -- COMMAND");
         }
-        if (command.isEmpty() && (lineEnd || shield || timeout != null)) {
-            throw CommandFailure.usage("--line-end, --shield and --timeout need a command after --");
+        if (atMostOnce && (exact || !command.isEmpty())) {
+            throw CommandFailure.usage("--at-most-once is for printed events, so it excludes --exact and a command");
+        }
+        if (command.isEmpty() && (exact || shield || timeout != null)) {
+            throw CommandFailure.usage("--exact, --shield and --timeout need a command after --");
+        }
+        if (command.isEmpty() && !atMostOnce && terminal.outIsPipe()) {
+            throw CommandFailure.usage("an event is acknowledged once it is printed, so a pipe loses jobs if its reader"
+                    + " fails; run the program for each job with -- PROGRAM, or accept that with --at-most-once");
         }
         new ConsumeRun(
                         server.builder()
@@ -123,9 +134,9 @@ public final class ConsumeCommand extends StreamCommand {
                                 .build(),
                         terminal,
                         new EventPrinter(terminal, output),
-                        command.isEmpty() ? null : new JobCommand(command, shield, lineEnd),
+                        command.isEmpty() ? null : new JobCommand(command, shield, exact),
                         postponement())
-                .run(Arguments.stream(stream), Arguments.group(group), options());
+                .run(Arguments.stream(stream), Arguments.group(group), options(), untilDone);
     }
 
     private @Nullable Postponement postponement() {

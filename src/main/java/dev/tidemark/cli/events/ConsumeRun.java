@@ -15,6 +15,8 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.Worker;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,7 @@ final class ConsumeRun implements Handler {
     private final @Nullable JobCommand command;
     private final @Nullable Postponement postponement;
 
+    private final Set<String> reportedTroubles = new HashSet<>();
     private boolean everResponded;
     private boolean outageReported;
 
@@ -55,10 +58,13 @@ final class ConsumeRun implements Handler {
     }
 
     /** Consumes until the worker ends. A signal that stops the process lets the current event finish, and releases the others. */
-    void run(String stream, String group, Consume options) {
+    void run(String stream, String group, Consume options, boolean untilDone) {
         Worker worker = server.consume(stream, group, options, this);
         Thread atStop = new Thread(worker::close, "stopped");
         Runtime.getRuntime().addShutdownHook(atStop);
+        if (untilDone) {
+            PauseNote.watch(server.group(stream, group), worker.done(), this::onTrouble);
+        }
         try {
             if (command == null) {
                 terminal.awaitWhileRead(worker.done());
@@ -125,7 +131,9 @@ final class ConsumeRun implements Handler {
 
     @Override
     public synchronized void onTrouble(String trouble) {
-        terminal.note(trouble);
+        if (reportedTroubles.add(trouble)) {
+            terminal.note(trouble);
+        }
     }
 
     @Override

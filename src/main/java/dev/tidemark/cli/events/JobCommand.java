@@ -3,10 +3,12 @@ package dev.tidemark.cli.events;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.ContentType;
 import dev.tidemark.runtime.OperatingSystem;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,17 +34,17 @@ final class JobCommand {
 
     private final List<String> typed;
     private final List<String> launched;
-    private final boolean endsLine;
+    private final boolean exact;
 
     /**
      * @param shielded true for a session of its own, which signals to the worker's process group don't reach
-     * @param endsLine true to add a line end to a payload that has none
+     * @param exact false to end JSON and text with a line end, without which a shell's {@code read} skips the job
      */
-    JobCommand(List<String> words, boolean shielded, boolean endsLine) {
+    JobCommand(List<String> words, boolean shielded, boolean exact) {
         typed = words;
         launched = new ArrayList<>(shielded ? ownSession() : List.of());
         launched.addAll(ShellWords.exactly(words));
-        this.endsLine = endsLine;
+        this.exact = exact;
     }
 
     private static List<String> ownSession() {
@@ -70,11 +72,22 @@ final class JobCommand {
             builder.environment()
                     .put("EVENT_HEADERS", JsonFields.of(event.json()).text("headers", ""));
         }
-        int exitCode = await(start(builder), event.payload());
+        int exitCode = await(start(builder), input(event));
         if (NOT_STARTED.contains(exitCode) && !launched.equals(typed) && !canStart()) {
             throw CommandFailure.usage("Cannot run program \"" + typed.get(0) + "\"");
         }
         return exitCode;
+    }
+
+    private byte[] input(Event event) {
+        byte[] payload = event.payload();
+        boolean isLine = ContentType.isJson(event.contentType()) || ContentType.isText(event.contentType());
+        if (exact || !isLine || (payload.length > 0 && payload[payload.length - 1] == '\n')) {
+            return payload;
+        }
+        byte[] line = Arrays.copyOf(payload, payload.length + 1);
+        line[payload.length] = '\n';
+        return line;
     }
 
     private boolean canStart() throws InterruptedException {
@@ -92,7 +105,7 @@ final class JobCommand {
         }
     }
 
-    private int await(Process process, byte[] payload) throws InterruptedException {
+    private static int await(Process process, byte[] payload) throws InterruptedException {
         // Write on another thread, because a write to a full pipe can't be interrupted.
         Thread feeder = new Thread(() -> feed(process, payload), "job input");
         feeder.setDaemon(true);
@@ -106,12 +119,9 @@ final class JobCommand {
         }
     }
 
-    private void feed(Process process, byte[] payload) {
+    private static void feed(Process process, byte[] payload) {
         try (OutputStream input = process.getOutputStream()) {
             input.write(payload);
-            if (endsLine && (payload.length == 0 || payload[payload.length - 1] != '\n')) {
-                input.write('\n');
-            }
         } catch (IOException unread) {
             // A command needn't read its input. Its exit code decides.
         }

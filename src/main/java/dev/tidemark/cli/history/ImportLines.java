@@ -35,6 +35,7 @@ public final class ImportLines {
     private boolean comparing;
 
     private long skipped;
+    private long expired;
     /** True if the stream has another event with the time of the first line. */
     private boolean metItsTime;
 
@@ -49,9 +50,10 @@ public final class ImportLines {
         comparing = stored.newest() != null;
     }
 
-    /** Number of events that the stream had already. */
-    public long skipped() {
-        return skipped;
+    /** The end of the command's summary, which counts the lines that weren't sent. */
+    public String summary() {
+        return (expired == 0 ? "" : "; passed over " + expired + " that retention has erased")
+                + (skipped == 0 ? "" : "; passed over " + skipped + " that the stream has already");
     }
 
     /** The line as it is sent; null if the stream has its event already. */
@@ -61,12 +63,23 @@ public final class ImportLines {
         }
         if (byTime != null) {
             NewEvent event = byTime.next(number, line);
+            if (passesExpired(event)) {
+                return null;
+            }
             NewEvent fresh =
                     comparing && skipped == 0 ? firstByTime(number, event, byTime) : unlessStored(number, event);
             return fresh == null ? null : envelope(fresh);
         }
         NewEvent event = comparing ? parsedOrNull(line) : null;
-        return event == null || unlessStored(number, event) != null ? line : null;
+        return event == null || (!passesExpired(event) && unlessStored(number, event) != null) ? line : null;
+    }
+
+    /** Counts the event and returns true if it lies in the part of the stream that retention has erased. */
+    private boolean passesExpired(NewEvent event) {
+        EventId id = event.importId();
+        boolean isExpired = comparing && id != null && stored.hasExpired(id);
+        expired += isExpired ? 1 : 0;
+        return isExpired;
     }
 
     /** Parses an envelope. Returns null for any other line, which the server then refuses with the position of the error. */

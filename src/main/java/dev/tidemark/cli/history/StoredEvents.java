@@ -3,6 +3,7 @@ package dev.tidemark.cli.history;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
+import dev.tidemark.client.Gap;
 import dev.tidemark.client.ReadRange;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
@@ -23,6 +24,7 @@ public final class StoredEvents implements AutoCloseable {
     private final TidemarkClient client;
     private final String stream;
     private final @Nullable EventId newest;
+    private @Nullable EventId expiredThrough;
     private @Nullable EventReader reader;
 
     public StoredEvents(TidemarkClient client, String stream) {
@@ -38,6 +40,23 @@ public final class StoredEvents implements AutoCloseable {
             }
         }
         newest = tail == null ? null : EventId.parseOrNull(tail);
+        if (newest != null) {
+            try (EventReader first = client.read(
+                    stream, ReadRange.all().from(Instant.EPOCH).limit(1).takingGaps(this::note))) {
+                var unused = first.hasNext();
+            }
+        }
+    }
+
+    private void note(Gap gap) {
+        if (gap.reason().equals("expired") && gap.to() != null) {
+            expiredThrough = EventId.parseOrNull(gap.to());
+        }
+    }
+
+    /** True if retention has erased the start of the stream up to this id. */
+    boolean hasExpired(EventId id) {
+        return expiredThrough != null && id.compareTo(expiredThrough) <= 0;
     }
 
     /** Id of the newest event; null if there is none. */

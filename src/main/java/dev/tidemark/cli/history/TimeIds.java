@@ -13,11 +13,14 @@ import dev.tidemark.event.json.JsonScanner;
 import dev.tidemark.event.json.MalformedBody;
 import dev.tidemark.event.text.OtherFormat;
 import dev.tidemark.event.text.TextEncoding;
+import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.event.time.TimeText;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,14 +35,18 @@ public final class TimeIds {
 
     private final @Nullable String field;
     private final @Nullable ZoneId zone;
+    private final ClockChanges clockChanges;
+    private long presentLine;
     private Position last = Position.ZERO;
     private long lastLine;
 
     /**
      * @param field the field of each line that has its time; null if lines are envelopes
      * @param zone for times without one; null refuses them
+     * @param notes gets a note for each hour whose times are ambiguous
      */
-    public TimeIds(@Nullable String field, @Nullable ZoneId zone) {
+    public TimeIds(@Nullable String field, @Nullable ZoneId zone, Consumer<String> notes) {
+        clockChanges = new ClockChanges(zone == null ? ZoneOffset.UTC : zone, notes);
         this.field = field;
         this.zone = zone;
     }
@@ -50,6 +57,7 @@ public final class TimeIds {
      * @throws CommandFailure naming the line, if it has no time that an id can have after the line before
      */
     public NewEvent next(long number, byte[] line) {
+        presentLine = number;
         NewEvent event;
         try {
             event = field == null ? ofEnvelope(line) : ofField(field, line);
@@ -62,6 +70,11 @@ public final class TimeIds {
         lastLine = number;
         return numbered(
                 event, event.time() == last.ms() ? last : new Position(event.time(), 0), event.time() == last.ms());
+    }
+
+    /** Call this after the last line. */
+    public void ended() {
+        clockChanges.ended();
     }
 
     /** Assigns another id in the same millisecond to the event that {@link #next} returned last. The following ids continue from there. */
@@ -117,7 +130,10 @@ public final class TimeIds {
     }
 
     private long time(String text) {
-        return TimeText.parse(text, zone, last.ms());
+        long ms = TimeText.parse(text, zone, last.ms());
+        PlausibleTimes.ANY.check(text);
+        clockChanges.check(presentLine, text, ms);
+        return ms;
     }
 
     private void check(long number, long ms) {
@@ -129,6 +145,12 @@ public final class TimeIds {
         }
         if (ms > System.currentTimeMillis() + AHEAD_MS) {
             throw refused(number, "its time " + Instant.ofEpochMilli(ms) + " is in the future");
+        }
+        if (ms < last.ms() && clockChanges.repetition() != null) {
+            throw refused(
+                    number,
+                    "its time is before that of line " + lastLine + " in both passes of an hour: "
+                            + clockChanges.repetition() + ". " + ClockChanges.ADVICE + ", and sort them");
         }
         if (ms < last.ms()) {
             String key = field == null ? "time" : field;

@@ -33,8 +33,12 @@ final class ElementLines extends BlockInput {
 
     @Override
     public int read(byte[] into, int at, int length) throws IOException {
-        if (given == line.length && !next()) {
-            return -1;
+        try {
+            if (given == line.length && !next()) {
+                return -1;
+            }
+        } catch (OutOfMemoryError e) {
+            throw TextInput.exceedsHeap("element " + (elements + 1), e);
         }
         int piece = Math.min(length, line.length - given);
         System.arraycopy(line, given, into, at, piece);

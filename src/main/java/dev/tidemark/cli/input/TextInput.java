@@ -1,8 +1,10 @@
 package dev.tidemark.cli.input;
 
+import dev.tidemark.client.wire.LineReader;
 import dev.tidemark.event.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
 
 /** A file or a pipe as lines of UTF-8: unpacked, decoded, and split into elements if that is asked for. Not thread-safe. */
 public final class TextInput extends BlockInput {
@@ -36,5 +38,30 @@ public final class TextInput extends BlockInput {
     /** The encoding that the input has, as far as that is known. Any thread. */
     public TextEncoding encoding() {
         return text.encoding();
+    }
+
+    /** Returns {@link LineReader#next}. A line that exceeds a small heap fails like one above the limit. */
+    public static byte @Nullable [] next(LineReader lines) throws IOException {
+        try {
+            return lines.next();
+        } catch (OutOfMemoryError e) {
+            throw exceedsHeap("line " + (lines.number() + 1), e);
+        }
+    }
+
+    /** Returns {@link LineReader#ready}, which reads ahead, and so fails like {@link #next}. */
+    public static boolean isReady(LineReader lines) throws IOException {
+        try {
+            return lines.ready();
+        } catch (OutOfMemoryError e) {
+            throw exceedsHeap("line " + (lines.number() + 1), e);
+        }
+    }
+
+    /** The failure for a part of the input that the heap has no room for. */
+    public static IOException exceedsHeap(String part, OutOfMemoryError cause) {
+        return new IOException(
+                part + " is longer than Java's heap of " + (Runtime.getRuntime().maxMemory() >> 20) + " MiB allows",
+                cause);
     }
 }

@@ -4,23 +4,15 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.event.id.Generation;
-import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.time.TimeText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses the position of a group, as people write it. The forms that the server knows keep their meaning, so a date alone is UTC. The other forms of a {@link
- * TimeArgument} become a time with a zone.
- */
+/** Parses the position of a group, as people write it. A {@link TimeArgument} becomes a time with a zone. */
 public final class GroupStart {
-    private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
-
     private GroupStart() {}
 
     /** The settings of a group, with {@code after} in the form that the server accepts. */
@@ -41,29 +33,23 @@ public final class GroupStart {
             return typed;
         }
         TimeArgument.refuseDoubtfulCutoff("after", typed);
-        Long known = ofServer(typed);
-        Long ms = known != null ? known : ofCommands(typed);
+        Long ms = timeOrNull(typed);
         if (ms == null) {
             return typed;
         }
-        terminal.note("'" + typed + "' is " + TimeArgument.print(ms)
-                + (DATE.matcher(typed).matches() ? ", because a date alone is UTC for groups" : ""));
-        return known != null ? typed : Instant.ofEpochMilli(ms).toString();
-    }
-
-    private static @Nullable Long ofServer(String typed) {
-        try {
-            return DATE.matcher(typed).lookingAt() ? TimeText.parseBound(typed) : null;
-        } catch (Problem noTime) {
-            return null;
-        }
+        terminal.note("'" + typed + "' is " + TimeArgument.print(ms));
+        return Instant.ofEpochMilli(ms).toString();
     }
 
     /** Parses a time in the forms of {@link TimeArgument}; null for other text. */
-    private static @Nullable Long ofCommands(String typed) {
+    private static @Nullable Long timeOrNull(String typed) {
         try {
             return TimeArgument.parseStartMs("after", typed);
         } catch (CommandFailure noTime) {
+            // The server would read a date as UTC.
+            if (typed.matches("\\d{4}-\\d\\d-\\d\\d")) {
+                throw noTime;
+            }
             return null;
         }
     }

@@ -47,6 +47,11 @@ public final class Terminal {
 
     private static final Pattern CELL = Pattern.compile("[^\\n\\t]+");
 
+    // The type of a file in its mode.
+    private static final int S_IFMT = 0xf000;
+    private static final int S_IFIFO = 0x1000;
+    private static final int S_IFSOCK = 0xc000;
+
     private final InputStream in;
     private final OutputStream out;
     private final PrintStream err;
@@ -123,6 +128,17 @@ public final class Terminal {
 
     public boolean outIsTerminal() {
         return outIsTerminal;
+    }
+
+    /** True if another program reads the output, through a pipe or a socket. */
+    public boolean outIsPipe() {
+        try {
+            return isOfProcess
+                    && Files.getAttribute(Path.of("/dev/fd/1"), "unix:mode") instanceof Integer mode
+                    && ((mode & S_IFMT) == S_IFIFO || (mode & S_IFMT) == S_IFSOCK);
+        } catch (IOException | UnsupportedOperationException notUnix) {
+            return false;
+        }
     }
 
     /** Asks a question with the choices y and n. Returns true without asking if there is no terminal. */

@@ -7,7 +7,6 @@ import dev.tidemark.event.time.TimeText;
 import dev.tidemark.event.time.WrittenTime;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
@@ -21,10 +20,6 @@ public final class TimeArgument {
     /** Describes the allowed forms in the help of an option. */
     public static final String FORMS = "10:00, '2026-12-17 10:00', RFC 3339, Unix time, or an age such as 5m";
 
-    /** Unix times below this are seconds (up to the year 5138), and all others milliseconds (from 1973 on). */
-    private static final long SECONDS_MAX = 100_000_000_000L;
-
-    private static final Pattern NUMBER = Pattern.compile("\\d{1,15}");
     private static final Pattern AGE = Pattern.compile("\\d+[a-zA-Z]+");
     private static final DateTimeFormatter PRINTED =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSxxx", Locale.ROOT);
@@ -33,15 +28,17 @@ public final class TimeArgument {
 
     static long parseMs(String option, String text, ZonedDateTime now) {
         try {
-            if (NUMBER.matcher(text).matches()) {
-                long number = Long.parseLong(text);
-                return number < SECONDS_MAX ? number * 1_000 : number;
-            }
             if (AGE.matcher(text).matches()) {
                 return Math.max(0, now.toInstant().toEpochMilli() - Units.parseDurationMs(text));
             }
             WrittenTime written = WrittenTime.parseOrNull(text.strip());
-            return written == null ? TimeText.parse(text) : written.toMs(now);
+            if (written == null) {
+                return TimeText.parseClaimed(text);
+            }
+            if (written.offsetSeconds() == null) {
+                LocalZone.checkKnown(option);
+            }
+            return written.toMs(now);
         } catch (Problem e) {
             throw CommandFailure.usage(
                     option + ": " + e.detail().replaceFirst("; allowed is .*", "; allowed is " + FORMS));
@@ -57,7 +54,7 @@ public final class TimeArgument {
      * @throws CommandFailure if it isn't a time
      */
     public static long parseStartMs(String option, String text) {
-        return parseStartMs(option, text, ZonedDateTime.now(ZoneId.systemDefault()));
+        return parseStartMs(option, text, ZonedDateTime.now(LocalZone.get()));
     }
 
     static long parseStartMs(String option, String text, ZonedDateTime now) {
@@ -89,7 +86,7 @@ public final class TimeArgument {
      * @throws CommandFailure if it isn't a time, or if the first such time is one of tomorrow
      */
     public static long parseEndMs(String option, String text, long startMs) {
-        return parseEndMs(option, text, startMs, ZonedDateTime.now(ZoneId.systemDefault()));
+        return parseEndMs(option, text, startMs, ZonedDateTime.now(LocalZone.get()));
     }
 
     static long parseEndMs(String option, String text, long startMs, ZonedDateTime now) {
@@ -109,14 +106,16 @@ public final class TimeArgument {
         return text.indexOf(':') == 2;
     }
 
-    /** Formats a time as the parameter of a request. Ten digits are written as RFC 3339, because the server would read them as seconds. */
+    /** Formats a time as the parameter of a request. As digits, an old time would be read as seconds, or be doubtful. */
     public static String parameter(long ms) {
         String digits = Long.toString(ms);
-        return digits.length() == 10 ? Instant.ofEpochMilli(ms).toString() : digits;
+        return digits.length() == 10 || PlausibleTimes.ANY.doubt(digits) != null
+                ? Instant.ofEpochMilli(ms).toString()
+                : digits;
     }
 
     /** The local time with its zone, for people. */
     public static String print(long ms) {
-        return PRINTED.format(Instant.ofEpochMilli(ms).atZone(ZoneId.systemDefault()));
+        return PRINTED.format(Instant.ofEpochMilli(ms).atZone(LocalZone.get()));
     }
 }

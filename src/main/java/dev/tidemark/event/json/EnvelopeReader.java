@@ -100,7 +100,7 @@ public final class EnvelopeReader {
 
     /** @param defaultTime claimed time of envelopes without one of their own, or {@link dev.tidemark.event.Event#NO_TIME} */
     public EnvelopeReader(byte[] bytes, JsonScanner scanner, long defaultTime) {
-        this(bytes, scanner, defaultTime, TimeText::parse);
+        this(bytes, scanner, defaultTime, TimeText::parseClaimed);
     }
 
     /** @param times reads the text of a time; throws as {@link TimeText} does */
@@ -119,7 +119,7 @@ public final class EnvelopeReader {
 
     /** A reader of envelopes that name their {@link #stream}. */
     public static EnvelopeReader withStreams(byte[] bytes, JsonScanner scanner, long defaultTime) {
-        return new EnvelopeReader(bytes, scanner, defaultTime, TimeText::parse, true);
+        return new EnvelopeReader(bytes, scanner, defaultTime, TimeText::parseClaimed, true);
     }
 
     /**

@@ -72,6 +72,14 @@ public final class PlausibleTimes {
                 + ". Write a date as 2026-01-31, and a time as 2026-01-31T12:00:00Z.";
     }
 
+    /** @throws Problem bad request, if the text is a doubtful number */
+    public void check(String text) {
+        String doubt = doubt(text);
+        if (doubt != null) {
+            throw Problem.badRequest(doubt.substring(0, doubt.length() - 1));
+        }
+    }
+
     private boolean includes(long ms) {
         return (ms >= firstMs && ms <= lastMs)
                 || (takesAlways && ms >= 0 && ms < ALWAYS_MS)

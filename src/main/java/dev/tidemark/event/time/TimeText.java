@@ -48,6 +48,13 @@ public final class TimeText {
         return parse(text, null, Long.MIN_VALUE);
     }
 
+    /** Reads the time that a writer claims for an event: like {@link #parse(String)}, but no doubtful number. */
+    public static long parseClaimed(String text) {
+        long ms = parse(text);
+        PlausibleTimes.ANY.check(text);
+        return ms;
+    }
+
     /**
      * Reads one of a series of rising times.
      *

@@ -32,46 +32,28 @@ record Ages(JournaledGroups journaled, Group group) {
         return journaled.ports.clock().wallMs();
     }
 
-    /** Returns how long the oldest pending event has been due; null if that isn't known. */
-    @Nullable
-    Long oldestPendingMs() {
-        if (group.pending.isEmpty()) {
-            return 0L;
-        }
-        TrackedEvent first = group.pending.firstEntry().getValue();
-        // If the lowest pending event was never scheduled, it is the oldest. Otherwise ids don't show the order of due
-        // times.
-        if (first.dueMs == 0) {
-            return sinceMs(first) == 0 ? null : Math.max(0, wallMs() - sinceMs(first));
-        }
-        long wallMs = wallMs();
-        // Only the first scheduled event can be the oldest of those, because they are sorted by due time. Events that
-        // wait for a postponed one wait on purpose, and an unknown time (0) is left out.
-        return Stream.concat(
+    /** Returns how long the oldest pending event has been pending. The age of an event itself doesn't count. */
+    long oldestPendingMs() {
+        // Only the first scheduled event can be the oldest of those, because they are sorted by due time. Of the events
+        // that wait for their key, the lowest is the oldest. Those that follow a postponed one wait on purpose.
+        return Stream.of(
                         Stream.of(group.held, group.delayed, group.due).flatMap(Set::stream),
-                        group.scheduled.stream().limit(1))
+                        group.scheduled.stream().limit(1),
+                        group.pending.values().stream().limit(1))
+                .flatMap(events -> events)
                 .filter(tracked -> !group.followsPostponed(tracked))
-                .mapToLong(this::sinceMs)
-                .filter(ms -> ms > 0)
-                .map(ms -> wallMs - ms)
+                .mapToLong(this::pendingMs)
                 .reduce(0, Math::max);
     }
 
-    /**
-     * Returns the time since which an event is due. If its id isn't a timestamp, the time of its last delivery is used.
-     */
-    private long sinceMs(TrackedEvent tracked) {
-        if (tracked.dueMs > 0) {
-            return tracked.dueMs;
+    /** The time since an event's first delivery. Before that, the time since a take could have had it. */
+    private long pendingMs(TrackedEvent tracked) {
+        if (tracked.firstGivenMs != 0) {
+            return wallMs() - tracked.firstGivenMs;
         }
-        // An event is due at its own time plus the group's delay. But the delay may have been raised since the event
-        // was delivered (givenMs; 0 if it never was). For example, an event of 10:00 was delivered at 10:01, and the
-        // delay is now an hour. The event has been due since 10:01 at the latest, and not from 11:00 on.
-        long latestMs =
-                tracked.state.givenMs() == 0 ? Long.MAX_VALUE : Math.max(tracked.id.ms(), tracked.state.givenMs());
-        return tracked.id.hasTime()
-                ? Math.min(latestMs, tracked.id.ms() + group.settings.delayMs())
-                : tracked.state.givenMs();
+        return tracked.dueMs > 0 && tracked.state.givenMs() == 0
+                ? wallMs() - tracked.dueMs
+                : journaled.ports.nowMs() - tracked.atMs;
     }
 
     /**

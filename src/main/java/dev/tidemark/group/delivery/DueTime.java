@@ -3,6 +3,7 @@ package dev.tidemark.group.delivery;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.event.time.TimeText;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -42,7 +43,7 @@ final class DueTime {
             return NO_TIME;
         }
         try {
-            long ms = TimeText.parse(value);
+            long ms = TimeText.parseClaimed(value);
             // parseBound rounds up, so that a fraction of a millisecond makes no job early.
             return ms >= END_MS ? TOO_LATE : Math.max(0, TimeText.parseBound(value));
         } catch (Problem wrong) {
@@ -52,6 +53,7 @@ final class DueTime {
 
     private static boolean lacksOnlyAZone(String value) {
         try {
+            PlausibleTimes.ANY.check(value);
             return TimeText.parse(value, ZoneOffset.UTC, Long.MIN_VALUE) < END_MS;
         } catch (Problem wrong) {
             return false;
@@ -68,6 +70,6 @@ final class DueTime {
         }
         return code == TOO_LATE
                 ? "the due time must be before 2090"
-                : "the due time is neither a time with a zone, nor Unix seconds or milliseconds; write a zone as Z or +01:00, not as a name such as CET";
+                : "the due time is neither a time with a zone, nor Unix seconds or milliseconds; write a date with dashes, and a zone as Z or +01:00, not as a name such as CET";
     }
 }

@@ -430,10 +430,20 @@ final class Group {
                 dead.put(id, tracked);
             } else {
                 failureBytes -= failureBytes(dead.remove(id));
-                unlink(pending.put(id, tracked));
+                TrackedEvent before = pending.put(id, tracked);
+                tracked.firstGivenMs = firstGivenMs(before, state);
+                unlink(before);
                 link(tracked);
             }
         }
+    }
+
+    private static long firstGivenMs(@Nullable TrackedEvent before, DeliveryState state) {
+        if (before != null && before.firstGivenMs != 0 && state.state() != State.SCHEDULED) {
+            return before.firstGivenMs;
+        }
+        // A retried dead letter still has the time of its last delivery.
+        return state.deliveries() > 0 ? state.givenMs() : 0;
     }
 
     private void remove(Position id) {

@@ -23,6 +23,12 @@ final class TrackedEvent {
     /** Monotonic milliseconds: the start of {@code ack_wait} while the event is held, and the end of its delay while it is delayed. */
     long atMs;
 
+    /**
+     * The first delivery since the event became pending, or was postponed; Unix milliseconds, and 0 before it. Not
+     * stored, so after a load it is the first one that the journal still has.
+     */
+    long firstGivenMs;
+
     TrackedEvent(Position id, long key, long dueMs, DeliveryState state) {
         this.dueMs = dueMs;
         this.key = key;

@@ -98,13 +98,8 @@ public final class RangeResponse {
         pullBytes = lines ? PULL_BYTES_FIRST : PULL_BYTES;
     }
 
-    /**
-     * Starts the read.
-     *
-     * @param hint a warning for the end of the response, that the request is probably a mistake; may be null
-     */
-    public void start(@Nullable Filter filter, @Nullable String hint) {
-        this.hint = hint;
+    /** Starts the read. */
+    public void start(@Nullable Filter filter) {
         filtered = filter != null;
         lastLineNs = exchange.nowNs();
         Future<Scan> started = filter == null

@@ -139,6 +139,7 @@ public final class BodyParser {
         private final Set<Integer> refusedLines = new LinkedHashSet<>();
         private @Nullable Problem refused;
         private int line = 1;
+        private int taken;
         private long bytes;
         /** Index up to which the line feeds are counted in {@link #line}. */
         private int counted;
@@ -224,10 +225,14 @@ public final class BodyParser {
         }
 
         private void take(int start, int end) {
-            checkRoom(events, line);
+            taken++;
+            checkRoom();
             try {
                 NewEvent event = envelopes == null ? plain(start, end) : envelopes.read(start, end, line);
-                checkSize(event.bytes(), line);
+                if (event.bytes() > limits.eventBytesMax()) {
+                    throw eventTooLarge(format.split() ? place() : "the event on line " + line, event.bytes())
+                            .with("line", line);
+                }
                 bytes += event.bytes();
                 checkTotal(bytes);
                 if (streams != null && envelopes != null) {
@@ -248,6 +253,22 @@ public final class BodyParser {
                     refusedLines.add(line);
                 }
             }
+        }
+
+        private void checkRoom() {
+            if (events.size() == eventsMax) {
+                throw Problem.tooLarge(
+                                "limits.batch_events",
+                                eventsMax,
+                                place() + " is one event too many; at most " + eventsMax
+                                        + " are allowed in a request (limits.batch_events)")
+                        .with("line", line);
+            }
+        }
+
+        /** Names the present event. The elements of an array may all be on one line. */
+        private String place() {
+            return format.split() ? "element " + taken + ", on line " + line + "," : "line " + line;
         }
 
         /** The lines so far of the stream that the last envelope names. */
@@ -275,17 +296,6 @@ public final class BodyParser {
             }
             scanner.exactlyOneValue(start, end);
             return new NewEvent(Arrays.copyOfRange(body, start, end), format.type(), time, null, line, false);
-        }
-    }
-
-    private void checkRoom(List<NewEvent> events, int line) {
-        if (events.size() == eventsMax) {
-            throw Problem.tooLarge(
-                            "limits.batch_events",
-                            eventsMax,
-                            "line " + line + " is one event too many; at most " + eventsMax
-                                    + " are allowed in a request (limits.batch_events)")
-                    .with("line", line);
         }
     }
 

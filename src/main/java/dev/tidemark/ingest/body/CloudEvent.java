@@ -1,9 +1,11 @@
 package dev.tidemark.ingest.body;
 
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.json.JsonScanner;
+import io.vertx.core.MultiMap;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +31,7 @@ public final class CloudEvent {
     public static final String STRUCTURED = "application/cloudevents+json";
     public static final String BATCH = "application/cloudevents-batch+json";
     /** The header that each CloudEvent of binary mode has. */
-    public static final String VERSION = "ce-specversion";
+    private static final String VERSION = "ce-specversion";
 
     private static final String PREFIX = "ce-";
     private static final List<String> REQUIRED = List.of("specversion", "id", "source", "type");
@@ -44,7 +46,7 @@ public final class CloudEvent {
      * @throws Problem if an attribute is missing, repeated or has a name that none can have
      */
     public static @Nullable CloudEvent of(Iterable<Map.Entry<String, String>> headers, @Nullable String contentType) {
-        if (contentType != null && ContentType.base(contentType).startsWith("application/cloudevents")) {
+        if (isStructured(contentType)) {
             return null;
         }
         CloudEvent event = new CloudEvent();
@@ -64,6 +66,30 @@ public final class CloudEvent {
             event.attributes.put("datacontenttype", contentType.strip());
         }
         return event;
+    }
+
+    /**
+     * Returns the {@code ce-} headers of a request in binary mode, decoded, as the headers of its event. Empty for any
+     * other request.
+     *
+     * @throws Problem if no event can have such headers
+     */
+    public static Map<String, String> asHeaders(MultiMap headers) {
+        if (!headers.contains(VERSION) || isStructured(headers.get("Content-Type"))) {
+            return Map.of();
+        }
+        SortedMap<String, String> attributes = new TreeMap<>();
+        for (Map.Entry<String, String> header : headers) {
+            String name = header.getKey().toLowerCase(Locale.ROOT);
+            if (name.startsWith(PREFIX)) {
+                Headers.add(attributes, name, decoded(name.substring(PREFIX.length()), header.getValue()));
+            }
+        }
+        return attributes;
+    }
+
+    private static boolean isStructured(@Nullable String contentType) {
+        return contentType != null && ContentType.base(contentType).startsWith("application/cloudevents");
     }
 
     private void add(String name, String value) {

@@ -180,7 +180,8 @@ class CommandsOnABadNetworkIT {
         try (LineProgram append = Command.start("append", "on", "--url", url);
                 LineProgram tail = Command.start("tail", "on", "-f", "--output", "data", "--url", url);
                 LineProgram many = Command.start("tail", "on", "other", "-f", "--url", url);
-                LineProgram consume = Command.start("consume", "on", "g", "--output", "data", "--url", url)) {
+                LineProgram consume =
+                        Command.start("consume", "on", "g", "--at-most-once", "--output", "data", "--url", url)) {
             List<LineProgram> readers = List.of(tail, many, consume);
             for (LineProgram reader : readers) {
                 reader.await(
@@ -221,7 +222,7 @@ class CommandsOnABadNetworkIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"tail quiet -f", "tail quiet other -f", "consume quiet g"})
+    @ValueSource(strings = {"tail quiet -f", "tail quiet other -f", "consume quiet g --at-most-once"})
     void aCommandEndsWithItsPipeOnAQuietStream(String words) throws Exception {
         String stream = words.replace(' ', '-');
         SERVER.api().append(stream, List.of("1"));

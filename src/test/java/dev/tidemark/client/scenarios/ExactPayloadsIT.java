@@ -114,7 +114,16 @@ class ExactPayloadsIT {
     @Test
     void aCommandAsHandlerAndACopyByExport() throws Exception {
         Path got = folder.resolve("got");
-        run("consume", "all", "command", "--until-done", "--", "sh", "-c", "cat >> " + got + "; printf @ >> " + got);
+        run(
+                "consume",
+                "all",
+                "command",
+                "--until-done",
+                "--exact",
+                "--",
+                "sh",
+                "-c",
+                "cat >> " + got + "; printf @ >> " + got);
         assertEquals(BODIES, List.of(Files.readString(got).split("@")));
 
         Path export = Files.writeString(folder.resolve("export"), run("export", "all"));
