@@ -122,7 +122,12 @@ final class ClusterCommand {
                 "Run it while the server works, stop the server, and run it again. The server's copy isn't changed."
             })
     void init(
-            @Option(names = "--from", required = true, paramLabel = "URL", description = "The server's tier.url.")
+            @Option(
+                            names = "--from",
+                            required = true,
+                            paramLabel = "URL",
+                            description = "The server's tier.url.",
+                            converter = StoreOption.class)
                     String from,
             @Option(
                             names = "--config",
@@ -151,7 +156,10 @@ final class ClusterCommand {
                 "Then start the nodes with an empty Redis. Readers get a gap for the time since the backup."
             })
     void restore(
-            @Parameters(paramLabel = "DIR", description = "Directory of the backup, or its URL in object storage.")
+            @Parameters(
+                            paramLabel = "DIR",
+                            description = "Directory of the backup, or its URL in object storage.",
+                            converter = StoreOption.class)
                     String backup,
             @Option(
                             names = "--config",

@@ -10,12 +10,16 @@ import dev.tidemark.cli.events.TailCommand;
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.cli.terminal.MisplacedSecrets;
 import dev.tidemark.cli.terminal.NearestName;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.server.config.LocaleText;
+import dev.tidemark.server.config.Secrets;
 import dev.tidemark.server.health.HeapWatch;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.InvalidPathException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +58,10 @@ public final class Main {
         String[] typed;
         try {
             typed = Arguments.asTyped(args);
+            Arguments.checkDecoded("java.io.tmpdir", System.getProperty("java.io.tmpdir", ""));
+            // Parts of the JDK fail in such a directory, also if all paths are absolute.
+            Arguments.checkDecoded(
+                    "the working directory", LocaleText.isUtf8() ? "" : System.getProperty("user.dir", ""));
         } catch (CommandFailure e) {
             terminal.note(e.message());
             System.exit(e.exitCode());
@@ -70,7 +78,10 @@ public final class Main {
     static int run(String[] args, Terminal terminal) {
         String[] all = withCommand(args);
         try {
+            MisplacedSecrets.refuse(List.of(args));
             return commandLine(all[0], terminal).execute(all);
+        } catch (CommandFailure e) {
+            return failed(e, terminal);
         } catch (Terminal.Closed e) {
             return CommandLine.ExitCode.OK;
         }
@@ -142,11 +153,11 @@ public final class Main {
     /** Names the mistake, and the nearest name of a mistyped command or option. */
     private static String message(ParameterException wrong, CommandSpec command) {
         if (!(wrong instanceof UnmatchedArgumentException unmatched)) {
-            return String.valueOf(wrong.getMessage());
+            return Secrets.hidden(String.valueOf(wrong.getMessage()));
         }
-        String typed = unmatched.getUnmatched().get(0);
+        String typed = Secrets.hidden(unmatched.getUnmatched().get(0));
         if (typed.startsWith("-")) {
-            String option = typed.replaceFirst("=.*", "");
+            String option = typed.replaceFirst("(?s)[=:\\s].*", "");
             if (command.optionsMap().containsKey(option)) {
                 return "after --, " + option + " is no option, but one argument too many";
             }
@@ -176,6 +187,12 @@ public final class Main {
         if (failure instanceof CommandFailure known) {
             terminal.note(CollectionHint.after(known.message()));
             return known.exitCode();
+        }
+        for (Throwable cause = failure; cause != null && !LocaleText.isUtf8(); cause = cause.getCause()) {
+            if (cause instanceof InvalidPathException unnamed) {
+                terminal.note("the path " + unnamed.getInput() + " " + LocaleText.cause());
+                return CommandFailure.USAGE;
+            }
         }
         String message = failure.getMessage();
         boolean ours = failure.getClass().getName().startsWith("dev.tidemark.");

@@ -43,7 +43,11 @@ import picocli.CommandLine.Parameters;
 final class RestoreCommand implements Callable<Integer> {
     private final Terminal terminal;
 
-    @Parameters(index = "0", paramLabel = "DIR", description = "Directory of the backup, or the tier.url of a server.")
+    @Parameters(
+            index = "0",
+            paramLabel = "DIR",
+            description = "Directory of the backup, or the tier.url of a server.",
+            converter = StoreOption.class)
     private String backup = "";
 
     @Option(

@@ -73,7 +73,8 @@ final class VerifyCommand implements Callable<Integer> {
     @Option(
             names = "--backup",
             paramLabel = "DIR",
-            description = "Directory of a backup, or the tier.url of a server or a cluster.")
+            description = "Directory of a backup, or the tier.url of a server or a cluster.",
+            converter = StoreOption.class)
     private @Nullable String backup;
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "STREAM", description = "Only this stream (default: all).")

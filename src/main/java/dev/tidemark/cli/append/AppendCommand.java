@@ -8,6 +8,7 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Headers;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.server.config.LocaleText;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,7 +126,8 @@ public final class AppendCommand extends StreamCommand {
         Retry retry = Retry.parse(followed != null && retryFor == null ? Retry.FOREVER : retryFor);
         TidemarkClient.Builder client = server.builder().answerWithin(RESPONSE_WITHIN);
         if (followed != null) {
-            Path log = InputFile.path(followed);
+            Path log = InputFile.path(
+                    Arguments.path(followed, LocaleText::linkedPath).toString());
             Path place = state == null ? Path.of(log + ".tidemark") : InputFile.path(state);
             new FollowFileRun(client, stream, rules(), retry, terminal, log, place).run();
             return;

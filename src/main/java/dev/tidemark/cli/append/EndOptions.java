@@ -5,6 +5,8 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.Producer;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.runtime.OperatingSystem;
+import dev.tidemark.server.config.LocaleText;
 import java.io.File;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -49,12 +51,21 @@ final class EndOptions {
         if (finish == null) {
             return null;
         }
-        File file = new File(finish);
-        if (!inputIsNamed && (finish.equals(InputFile.STANDARD_INPUT) || (file.exists() && !file.isDirectory()))) {
+        if (!inputIsNamed && (finish.equals(InputFile.STANDARD_INPUT) || namesFile(finish))) {
             throw CommandFailure.usage(
                     "the word behind --finish is its reason, and this one names a file; put FILE, or - for the standard input, before --finish");
         }
         return Arguments.reason(finish);
+    }
+
+    private static boolean namesFile(String word) {
+        // Such a locale would look for a file of another name.
+        File file = LocaleText.isUtf8()
+                        || word.matches("\\p{ASCII}*")
+                        || OperatingSystem.current() == OperatingSystem.WINDOWS
+                ? new File(word)
+                : Arguments.path(word, LocaleText::path).toFile();
+        return file.exists() && !file.isDirectory();
     }
 
     /** Sets the lifetimes on a producer. */

@@ -2,15 +2,16 @@ package dev.tidemark.cli.append;
 
 import dev.tidemark.cli.events.StopSignal;
 import dev.tidemark.cli.input.TextInput;
+import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.wire.LineReader;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.server.config.LocaleText;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -158,12 +159,7 @@ final class InputFile {
     }
 
     static Path path(String file) {
-        Path path;
-        try {
-            path = Path.of(file);
-        } catch (InvalidPathException e) {
-            throw CommandFailure.usage("this locale can't name the file " + file + "; set LC_ALL=C.UTF-8");
-        }
+        Path path = Arguments.path(file, LocaleText::path);
         if (Files.isDirectory(path)) {
             throw CommandFailure.usage(file + " is a directory");
         }

@@ -5,11 +5,13 @@ import dev.tidemark.client.Event;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.runtime.OperatingSystem;
+import dev.tidemark.server.config.Secrets;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -62,6 +64,7 @@ final class JobCommand {
         ProcessBuilder builder = new ProcessBuilder(launched)
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
+        restoreLocale(builder.environment());
         builder.environment().put("EVENT_ID", event.id());
         builder.environment().put("EVENT_DELIVERIES", Long.toString(event.deliveries()));
         builder.environment().put("EVENT_CONTENT_TYPE", event.contentType());
@@ -74,9 +77,19 @@ final class JobCommand {
         }
         int exitCode = await(start(builder), input(event));
         if (NOT_STARTED.contains(exitCode) && !launched.equals(typed) && !canStart()) {
-            throw CommandFailure.usage("Cannot run program \"" + typed.get(0) + "\"");
+            throw CommandFailure.usage("Cannot run program \"" + Secrets.hidden(typed.get(0)) + "\"");
         }
         return exitCode;
+    }
+
+    /** Undoes the change that {@code bin/tidemark} has made for Java's sake. */
+    private static void restoreLocale(Map<String, String> environment) {
+        String users = System.getProperty("tidemark.lc_all");
+        if (users != null && users.isEmpty()) {
+            environment.remove("LC_ALL");
+        } else if (users != null) {
+            environment.put("LC_ALL", users);
+        }
     }
 
     private byte[] input(Event event) {
@@ -101,7 +114,7 @@ final class JobCommand {
         try {
             return builder.start();
         } catch (IOException e) {
-            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+            throw CommandFailure.usage(Secrets.hidden(String.valueOf(e.getMessage())));
         }
     }
 

@@ -1,6 +1,8 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.runtime.OperatingSystem;
+import dev.tidemark.server.config.LocaleText;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -18,8 +20,7 @@ final class ShellWords {
     /** A command that runs exactly these words, with this process's environment. */
     static List<String> exactly(List<String> words) {
         // Java 17 uses the first of these encodings, and later versions the second.
-        boolean utf8 = Charset.defaultCharset().equals(StandardCharsets.UTF_8)
-                && "UTF-8".equalsIgnoreCase(System.getProperty("sun.jnu.encoding"));
+        boolean utf8 = Charset.defaultCharset().equals(StandardCharsets.UTF_8) && LocaleText.isUtf8();
         // Windows has no such shell, and takes arguments as UTF-16.
         if (utf8
                 || OperatingSystem.current() == OperatingSystem.WINDOWS
@@ -37,6 +38,7 @@ final class ShellWords {
         List<String> words = new ArrayList<>(List.of("/usr/bin/env", "--"));
         System.getenv().forEach((name, value) -> {
             if (!name.matches("[A-Za-z_]\\w*")) {
+                Arguments.checkDecoded("the variable " + name, name + value);
                 words.add(name + "=" + value);
             }
         });

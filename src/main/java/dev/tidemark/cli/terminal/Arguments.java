@@ -3,6 +3,8 @@ package dev.tidemark.cli.terminal;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.server.config.LocaleText;
+import dev.tidemark.server.config.Secrets;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -12,6 +14,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,14 +52,40 @@ public final class Arguments {
      * @throws CommandFailure if an argument isn't valid UTF-8
      */
     public static String[] asTyped(String[] decoded) {
-        boolean utf8 = "UTF-8".equalsIgnoreCase(System.getProperty("sun.jnu.encoding"));
+        boolean utf8 = LocaleText.isUtf8();
         if (utf8 && String.join("", decoded).indexOf(REPLACEMENT) < 0) {
             return decoded;
         }
+        String[] typed;
         try {
-            return redecode(decoded, Files.readAllBytes(COMMAND_LINE));
-        } catch (IOException e) {
-            return decoded; // not Linux
+            typed = redecode(decoded, Files.readAllBytes(COMMAND_LINE));
+        } catch (IOException notLinux) {
+            typed = decoded;
+        }
+        // The system doesn't have the arguments that Java has read from a file.
+        checkDecoded("an argument", utf8 ? "" : String.join("", typed));
+        return typed;
+    }
+
+    /** @throws CommandFailure if the locale has garbled a text that Java has decoded */
+    public static void checkDecoded(String what, String text) {
+        try {
+            LocaleText.check(what, text);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Reads the name of a file with a method of {@link LocaleText}.
+     *
+     * @throws CommandFailure if the locale can't name the file
+     */
+    public static Path path(String text, Function<String, Path> check) {
+        try {
+            return check.apply(text);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
     }
 
@@ -107,7 +136,7 @@ public final class Arguments {
                     .toString();
         } catch (CharacterCodingException e) {
             throw CommandFailure.usage("an argument isn't valid UTF-8: '"
-                    + Problem.quote(new String(bytes, StandardCharsets.UTF_8)) + "'");
+                    + Problem.quote(Secrets.hidden(new String(bytes, StandardCharsets.UTF_8))) + "'");
         }
     }
 

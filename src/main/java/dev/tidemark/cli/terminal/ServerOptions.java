@@ -5,6 +5,7 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.SocketHttpClient;
 import dev.tidemark.client.wire.UserInfo;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.server.config.Secrets;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -92,14 +93,19 @@ public final class ServerOptions {
      * @throws CommandFailure if the URL or the token can't be used
      */
     public TidemarkClient.Builder builder() {
+        Arguments.checkDecoded("the URL", url);
+        // With a / or a ? in a password, a part of it would count as the address, which messages name.
+        String address = UserInfo.removed(url);
+        if (address.matches("(?s).*[@?#].*") || Secrets.areIn(address)) {
+            throw notAUrl();
+        }
         TidemarkClient.Builder builder;
         try {
             builder = TidemarkClient.builder(url)
                     .direct(!onlyUrl)
                     .httpClient(new SocketHttpClient(CONNECT_WITHIN, null, headers -> {}));
         } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage(
-                    "--url: '" + Problem.quote(UserInfo.hidden(url)) + "' isn't a URL such as http://127.0.0.1:8440");
+            throw notAUrl();
         }
         builder = builder.answerWithin(RESPONSE_WITHIN).deadline(RESPONSE_WITHIN);
         if (tokenFile != null) {
@@ -115,5 +121,10 @@ public final class ServerOptions {
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--token: has characters that no token has");
         }
+    }
+
+    private CommandFailure notAUrl() {
+        return CommandFailure.usage("--url: '" + Problem.quote(Secrets.hidden(UserInfo.hidden(url)))
+                + "' isn't a URL such as http://127.0.0.1:8440");
     }
 }

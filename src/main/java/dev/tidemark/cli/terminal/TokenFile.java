@@ -1,5 +1,6 @@
 package dev.tidemark.cli.terminal;
 
+import dev.tidemark.server.config.LocaleText;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -28,6 +29,7 @@ record TokenFile(String name) {
 
     /** Reads the file now, so that a mistake ends the command at once. Only a regular file can be read again. */
     Supplier<String> tokens() {
+        var unused = Arguments.path(name, LocaleText::path);
         String first = read();
         return new File(name).isFile() ? this::read : () -> first;
     }

@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,12 +33,14 @@ final class ConfigurationFile {
     /** Characters that count for each name and value besides their own, so that empty ones count, too. */
     private static final int CHARS_EACH = 8;
 
-    private final Path file;
+    /** The file or the variable, for messages. */
+    private final String source;
+
     private final Map<String, String> values = new LinkedHashMap<>();
     private long spelledOut;
 
-    private ConfigurationFile(Path file) {
-        this.file = file;
+    private ConfigurationFile(String source) {
+        this.source = source;
     }
 
     /**
@@ -47,8 +50,8 @@ final class ConfigurationFile {
      * @throws ConfigurationException if the file can't be read, isn't YAML, or has a key twice
      */
     static Map<String, String> read(Path file) {
-        ConfigurationFile read = new ConfigurationFile(file);
-        Object root = read.parse(read.text());
+        ConfigurationFile read = new ConfigurationFile(file.toString());
+        Object root = read.parse(read.text(file));
         if (root instanceof Map<?, ?> map) {
             read.flatten("", map, 0);
         } else if (root != null && !root.equals("")) {
@@ -57,7 +60,21 @@ final class ConfigurationFile {
         return read.values;
     }
 
-    private String text() {
+    /**
+     * Reads the value of one key, which a variable has in the form of the file. Rules need no brackets around them.
+     *
+     * @throws ConfigurationException if it isn't YAML
+     */
+    static Map<String, String> ofVariable(String variable, ConfigurationKey<?> key, String text) {
+        ConfigurationFile read = new ConfigurationFile(variable);
+        boolean isList = !key.equals(ConfigurationKey.ADOPT_SOURCES);
+        Object value = read.parse(isList && text.strip().startsWith("{") ? "[" + text + "]" : text);
+        read.flatten(
+                "", Collections.singletonMap(key.name(), isList && value instanceof Map ? List.of(value) : value), 0);
+        return read.values;
+    }
+
+    private String text(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(BYTES_MAX + 1);
             if (bytes.length > BYTES_MAX) {
@@ -85,9 +102,9 @@ final class ConfigurationFile {
             String where = e.getProblemMark() == null
                     ? ""
                     : " in line " + (e.getProblemMark().getLine() + 1);
-            throw wrong(oneLine(String.valueOf(e.getProblem())) + where + WholeText.pasted(text));
+            throw wrong(withoutValue(oneLine(String.valueOf(e.getProblem()))) + where + WholeText.pasted(text));
         } catch (YAMLException e) {
-            throw wrong(oneLine(String.valueOf(e.getMessage())));
+            throw wrong(withoutValue(oneLine(String.valueOf(e.getMessage()))));
         }
     }
 
@@ -147,7 +164,14 @@ final class ConfigurationFile {
     }
 
     private ConfigurationException wrong(String what) {
-        return new ConfigurationException(file + ": " + what);
+        return new ConfigurationException(source + ": " + Secrets.hidden(what));
+    }
+
+    /** A password that begins with {@code *} or {@code !} is read as an alias or a tag, which the parser's errors quote. */
+    private static String withoutValue(String problem) {
+        return problem.matches("(?i).*(undefined alias|\\btag\\b).*")
+                ? "a value that begins with * or ! needs quotes"
+                : problem;
     }
 
     private static String oneLine(String text) {

@@ -4,6 +4,8 @@ import dev.tidemark.archive.LongFiles;
 import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamRule;
+import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.livelog.redis.RedisTls;
 import dev.tidemark.tier.StoreUrl;
 import io.netty.util.NetUtil;
 import java.math.BigDecimal;
@@ -15,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /**
  * The table of all configuration keys: one constant for each key, with name, form, default and range. The loader reads by this table, and a
@@ -31,6 +34,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     private static final List<ConfigurationKey<?>> TABLE = new ArrayList<>();
     private static final Map<Setting, ConfigurationKey<Object>> STREAM_DEFAULTS = new EnumMap<>(Setting.class);
 
+    static final String ENCODE = "percent-encode the special characters of a password";
     private static final String HOST_NAME = "[A-Za-z0-9._:-]{1,253}";
     private static final String REDIS_SCHEMES = "redis://, rediss://, redis+sentinel://, redis+cluster:// or unix://";
     private static final int KEEPERS_AUTO =
@@ -376,7 +380,19 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
 
     /** Checks the URL of Redis. Errors never quote the text, because it may hold a password. */
     private static String redisUrl(String text) {
-        if (text.equals("none") || text.matches("(rediss?(\\+(sentinel|cluster))?|unix)://\\S+")) {
+        if (text.equals("none")) {
+            return text;
+        }
+        // Otherwise the start of such a password would count as the host, or its end as the name of a primary.
+        if (text.matches(".*#.*|redis[^/]*//[^/?]*/[^?]*@.*")) {
+            throw new IllegalArgumentException("has a # or an @ in the wrong place; " + ENCODE);
+        }
+        if (text.matches("(rediss?(\\+(sentinel|cluster))?|unix)://\\S+")) {
+            RedisAddress address = RedisAddress.parse(text);
+            RedisTls tls = address.tls();
+            Stream.of(address.isUnix() ? address.path() : null, tls.ca(), tls.certificate(), tls.key())
+                    .filter(Objects::nonNull)
+                    .forEach(file -> LocaleText.path(String.valueOf(file)));
             return text;
         }
         throw new IllegalArgumentException(
@@ -413,7 +429,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
 
     /** Checks the address of an object store. */
     private static String storeUrl(String text) {
-        return text.equals("none") ? text : StoreUrl.parse(text).written();
+        return text.equals("none") ? text : StoreUrl.parse(PathText.store(text)).written();
     }
 
     /** Reads the sources. Errors never quote a URL, because it may hold a password. */
@@ -423,9 +439,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
         for (String source : sources) {
             String[] parts = source.split("=", 2);
             if (parts.length < 2 || !parts[0].matches("[a-z0-9_-]{1,40}")) {
-                throw new IllegalArgumentException(
-                        "'" + parts[0]
-                                + "' isn't the name of a source; allowed are 1 to 40 of a-z 0-9 _ -, each with the URL of a Redis");
+                throw new IllegalArgumentException("'" + parts[0]
+                        + "' isn't the name of a source; allowed are 1 to 40 of a-z 0-9 _ -, each with the URL of a Redis:"
+                        + " NAME: URL in a file, or TIDEMARK_ADOPT_SOURCES_NAME=URL");
             }
             if (redisUrl(parts[1]).equals("none")) {
                 throw new IllegalArgumentException("source " + parts[0] + " has no URL");
@@ -460,7 +476,46 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
      * @throws IllegalArgumentException saying what is wrong and what is allowed, without the key's name
      */
     T parse(String text) {
-        return form.read(text);
+        if (Secrets.areIn(text) && !takesSecret(text)) {
+            throw new IllegalArgumentException("has a password or a token, which doesn't belong here"
+                    + (equals(TIER_URL) ? "; a bucket's credentials come from AWS's variables and files" : ""));
+        }
+        try {
+            return form.read(text);
+        } catch (IllegalArgumentException e) {
+            String shown = Secrets.hidden(text);
+            if (shown.equals(text)) {
+                throw e;
+            }
+            // An error may quote any part of a value. So the error is that of the value without its secrets.
+            var unused = form.read(shown);
+        }
+        throw new IllegalArgumentException("can't be used; check its form, and " + ENCODE);
+    }
+
+    private boolean takesSecret(String text) {
+        return equals(REDIS_URL)
+                || equals(ADOPT_SOURCES)
+                || equals(CLUSTER_SECRET)
+                || (equals(AUTH_JWT_JWKS) && ValueForm.isUrl(text));
+    }
+
+    /** True if a variable's value has the form of the file: a list, a rule, or sources with their names. */
+    boolean isYaml(String text) {
+        boolean hasMaps = equals(STREAMS_RULES) || equals(ADOPT_RULES) || equals(ADOPT_SOURCES);
+        boolean isIpv6 = equals(HTTP_HOSTS) && text.matches("\\[\\p{XDigit}*:\\p{XDigit}*:[\\p{XDigit}:.]*].*");
+        return defaultValue() instanceof List
+                && !isIpv6
+                && text.matches(hasMaps ? "(?s)\\s*([\\[{]|-\\s|[\\w-]+:\\s).*" : "(?s)\\s*(\\[.*]\\s*|-\\s.*)");
+    }
+
+    /** True if the key takes a variable's value in quotes, or has its own rule for that. */
+    boolean takesQuotes() {
+        return equals(CLUSTER_SECRET) || defaultValue() instanceof Path;
+    }
+
+    private T defaultValue() {
+        return form.read(equals(DATA) ? "none" : defaultText);
     }
 
     @Override

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -28,7 +29,7 @@ public final class ConfigurationLoader {
      * begins with tidemark, and the client commands read the others.
      */
     private static final Pattern NOT_OURS =
-            Pattern.compile("TIDEMARK_((.+_)?(SERVICE_(HOST|PORT.*)|PORT_\\d+_.*)|PORT|URL|TOKEN)");
+            Pattern.compile("TIDEMARK_((.+_)?(SERVICE_(HOST|PORT.*)|PORT_\\d+_.*)|URL|TOKEN)");
 
     /** One more variable of such a service, with its value. The name alone may be that of a key, as for a service tidemark-http. */
     private static final Pattern SERVICE_LINK = Pattern.compile(".*_PORT=(tcp|udp|sctp)://.*");
@@ -96,11 +97,17 @@ public final class ConfigurationLoader {
             }
             String name = names.get(variable);
             String sources = ConfigurationKey.ADOPT_SOURCES.environmentName() + "_";
+            if (name != null || variable.startsWith(sources)) {
+                checkVariable(variable, text, keys.get(name));
+            }
             if (variable.startsWith(sources)) {
                 String source = variable.substring(sources.length()).toLowerCase(Locale.ROOT);
                 write(ConfigurationKey.ADOPT_SOURCES.name() + "." + source, text, "by " + variable);
             } else if (name != null) {
-                write(name, text, "by " + variable);
+                writeVariable(variable, Objects.requireNonNull(keys.get(name)), text);
+            } else if (variable.equals("TIDEMARK_PORT")) {
+                throw new ConfigurationException(variable + ": no key has this environment variable; the port is "
+                        + ConfigurationKey.HTTP_PORT.environmentName());
             } else if (!NOT_OURS.matcher(variable).matches()) {
                 String example = ConfigurationKey.REDIS_FSYNC.environmentName();
                 throw new ConfigurationException(variable
@@ -108,6 +115,29 @@ public final class ConfigurationLoader {
                         + " such as " + example);
             }
         });
+    }
+
+    /** Refuses a value that isn't what its author meant, although its key might take it. */
+    private static void checkVariable(String variable, String text, @Nullable ConfigurationKey<?> key) {
+        try {
+            LocaleText.check(variable, text);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigurationException(String.valueOf(e.getMessage()));
+        }
+        if (text.matches("(?s)([\"']).*\\1\\s*") && (key == null || !key.takesQuotes())) {
+            throw new ConfigurationException(
+                    variable + ": has quotes around its value, as docker --env-file keeps them; leave them out");
+        }
+    }
+
+    private void writeVariable(String variable, ConfigurationKey<?> key, String text) {
+        if (key.isYaml(text)) {
+            written.remove(key.name());
+            ConfigurationFile.ofVariable(variable, key, text)
+                    .forEach((name, value) -> write(name, value, "by " + variable));
+        } else {
+            write(key.name(), text, "by " + variable);
+        }
     }
 
     private void write(String name, String text, String source) {
@@ -123,7 +153,9 @@ public final class ConfigurationLoader {
             if (isSection(name) && text.isEmpty()) {
                 return; // a section with everything in it commented out
             }
-            throw new ConfigurationException(name + ": " + whatIsUnknown(name) + " (set " + source + ")");
+            // Without a blank after its colon, a value is part of the key.
+            String shown = Secrets.hidden(name).replaceFirst("(?s)([:=]).+", "$1…");
+            throw new ConfigurationException(shown + ": " + whatIsUnknown(name) + " (set " + source + ")");
         }
         written.put(name, new Written(text, source));
     }

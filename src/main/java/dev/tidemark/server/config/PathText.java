@@ -1,11 +1,14 @@
 package dev.tidemark.server.config;
 
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.tier.StoreUrl;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,22 +22,43 @@ public final class PathText {
     private static final Pattern NULL = Pattern.compile("~|null|Null|NULL");
     private static final Pattern UNEXPANDED = Pattern.compile("^~|\\$[{(]|(?:^|/)\\$[A-Za-z_]|^%\\w+%|^%h/");
 
+    /** Quotes, and the blanks and line ends that files of variables leave in a value. */
+    private static final Pattern WRAPPED = Pattern.compile("^[\"'`“”„‘’\\s\\p{Z}]|[\"”“\\s\\p{Z}]\\z");
+
     private PathText() {}
 
     /** @throws IllegalArgumentException saying what is wrong and what is allowed */
     public static Path parse(String text) {
         String home = System.getenv("HOME");
-        try {
-            return parse(
-                    text, home == null || home.isEmpty() ? System.getProperty("user.home", "") : home, Path.of(""));
-        } catch (InvalidPathException e) {
-            throw wrong(
-                    text,
-                    "isn't a path: " + e.getReason()
-                            + (text.matches("\\p{ASCII}*")
-                                    ? ""
-                                    : "; this locale may be the cause: set LC_ALL=C.UTF-8"));
+        var unused = LocaleText.path(HOME.matcher(text).replaceFirst("/"));
+        Path path =
+                parse(text, home == null || home.isEmpty() ? System.getProperty("user.home", "") : home, Path.of(""));
+        return LocaleText.linkedPath(path.toString());
+    }
+
+    /**
+     * Checks a directory or the URL of an object store, and returns it as it is.
+     *
+     * @throws IllegalArgumentException saying what is wrong
+     */
+    public static String store(String place) {
+        if (!place.matches("(s3|file):.*")) {
+            var unused = LocaleText.linkedPath(place);
+            return place;
         }
+        StoreUrl url;
+        try {
+            url = StoreUrl.parse(place);
+        } catch (InvalidPathException e) {
+            throw new IllegalArgumentException("the path " + e.getInput() + " " + LocaleText.cause(), e);
+        }
+        Stream.of(url.directory(), url.ca())
+                .filter(Objects::nonNull)
+                .forEach(path -> LocaleText.linkedPath(String.valueOf(path)));
+        if (url.directory() == null) {
+            LocaleText.checkForBuckets(System.getenv());
+        }
+        return place;
     }
 
     /** @param folder the working directory */
@@ -44,7 +68,8 @@ public final class PathText {
         String rest = inHome ? text.substring(start.end()) : text;
         boolean isNull = NULL.matcher(text).matches();
         boolean unexpanded = UNEXPANDED.matcher(inHome ? "/" + rest : rest).find();
-        if (!inHome && !isNull && !unexpanded) {
+        boolean isWrapped = WRAPPED.matcher(text).find();
+        if (!inHome && !isNull && !unexpanded && !isWrapped) {
             return Path.of(text);
         }
         if (Files.exists(folder.resolve(text))) {
@@ -54,6 +79,9 @@ public final class PathText {
                     text,
                     folder.resolve(text).toAbsolutePath());
             return Path.of(text);
+        }
+        if (isWrapped) {
+            throw wrong(text, "has quotes or blanks around it, which would become part of a name; leave them out");
         }
         if (isNull) {
             throw wrong(
@@ -68,6 +96,7 @@ public final class PathText {
         if (!home.startsWith("/")) {
             throw wrong(text, "can't be expanded, because HOME isn't set; write the full path");
         }
+        LocaleText.check("the home directory", home);
         return Path.of(home, rest);
     }
 

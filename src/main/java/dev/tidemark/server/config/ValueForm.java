@@ -132,10 +132,10 @@ interface ValueForm<T> {
         };
     }
 
-    /** {@code true} or {@code false}. */
+    /** {@code true} or {@code false}, in the spellings of YAML 1.2. */
     static ValueForm<Boolean> flag() {
         ValueForm<String> words = choice("true", "false");
-        return text -> Boolean.valueOf(words.read(text));
+        return text -> Boolean.valueOf(text.matches("True|TRUE|False|FALSE") ? text : words.read(text));
     }
 
     /** One of the given words. */
@@ -186,7 +186,7 @@ interface ValueForm<T> {
             if (text.isBlank()) {
                 throw wrong(text, "isn't a path");
             }
-            return PathText.parse(text);
+            return text.equals("none") ? Path.of(text) : PathText.parse(text);
         };
     }
 
