@@ -47,7 +47,7 @@ class LocalesIT {
                 kill -0 $server 2> /dev/null || { cat "$D/log"; exit 1; }
                 sleep 0.1
               done
-              export TIDEMARK_URL=$(grep -ao 'ready on [^ ]*' "$D/log" | cut -c10-)
+              export TIDEMARK_URL=$(grep -ao 'ready on [^ ]*' "$D/log" | cut -c10- | tr -dc '[:alnum:]:/.')
             }
             post() { curl -sS -o /dev/null "$TIDEMARK_URL/v1/streams/$1/events" -H 'Content-Type: text/plain' -d "$2"; }
             get() { curl -sS "$@"; }

@@ -68,7 +68,11 @@ class SpoiledInputIT {
                 .redirectOutput(folder.resolve("said").toFile());
         String command = String.join(" ", Command.command(List.of())).replace("-Xmx128m", "-Xmx64m");
         builder.environment().putAll(Map.of("T", command, "S", stream, "TIDEMARK_URL", SERVER.url()));
-        assertTrue(builder.start().waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS));
+        Process process = builder.start();
+        boolean hasEnded = process.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS);
+        process.descendants().forEach(ProcessHandle::destroyForcibly);
+        process.destroyForcibly();
+        assertTrue(hasEnded, script);
         return Files.readString(folder.resolve("said"));
     }
 
