@@ -1,5 +1,6 @@
 package dev.tidemark.server.config;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -36,6 +37,7 @@ public final class LocaleText {
     }
 
     /** Returns a path, if Java can name it, and would resolve it against the real working directory. */
+    @CanIgnoreReturnValue
     public static Path path(String text) {
         Path path;
         try {
@@ -52,6 +54,7 @@ public final class LocaleText {
     }
 
     /** Like {@link #path}, for a path whose symbolic links are resolved later. Blocks. */
+    @CanIgnoreReturnValue
     public static Path linkedPath(String text) {
         Path path = path(text);
         for (Path part = path.toAbsolutePath(); part != null; part = part.getParent()) {

@@ -30,7 +30,7 @@ public final class PathText {
     /** @throws IllegalArgumentException saying what is wrong and what is allowed */
     public static Path parse(String text) {
         String home = System.getenv("HOME");
-        var unused = LocaleText.path(HOME.matcher(text).replaceFirst("/"));
+        LocaleText.path(HOME.matcher(text).replaceFirst("/"));
         Path path =
                 parse(text, home == null || home.isEmpty() ? System.getProperty("user.home", "") : home, Path.of(""));
         return LocaleText.linkedPath(path.toString());
@@ -43,7 +43,7 @@ public final class PathText {
      */
     public static String store(String place) {
         if (!place.matches("(s3|file):.*")) {
-            var unused = LocaleText.linkedPath(place);
+            LocaleText.linkedPath(place);
             return place;
         }
         StoreUrl url;
