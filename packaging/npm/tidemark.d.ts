@@ -71,7 +71,7 @@ export type Token = string | (() => string | Promise<string>);
  */
 export function renewToken(token: () => string | Promise<string>): void;
 
-/** In all options, null counts as absent. */
+/** In all options, null counts as absent. Each call refuses an option that it doesn't have. */
 export interface ServerOptions {
   /** Address of the server, in a page also a path such as `/tm`. Only the script that a server has served needs none. */
   url?: string;
@@ -464,7 +464,7 @@ export function follow<T = any>(stream: string, onEvent: (event: TidemarkEvent<T
 
 /**
  * Appends one event, which may be any JSON value. Tries again, and stores it once. Rejects with a {@link Problem} that has `stored`.
- * The calls for one stream and `url` are stored in their order, awaited or not.
+ * A part that JSON can't keep, such as a `Map` or `NaN`, is refused. The calls for one stream and `url` are stored in their order, awaited or not.
  */
 export function append(stream: string, value: unknown, options?: AppendOptions): Promise<Appended>;
 
@@ -478,7 +478,7 @@ export function appendAll(stream: string, values: Iterable<unknown>, options?: A
 export function appendMany(envelopes: Iterable<Envelope>, options?: AppendManyOptions): Promise<AppendedTo[]>;
 
 /** Finishes a stream for good. The reason is `done` by default. Tries again and fails as {@link append} does. */
-export function finish(stream: string, reason?: string | null, options?: AppendOptions): Promise<Appended>;
+export function finish(stream: string, reason?: string | null, options?: Omit<AppendOptions, 'finish'>): Promise<Appended>;
 
 /** Gets the newest events, oldest first. */
 export function tail<T = any>(stream: string, n?: number, options?: TailOptions): Promise<Tail<T>>;

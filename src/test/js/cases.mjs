@@ -144,31 +144,40 @@ export async function optionsThatFetchRefusesFailAtOnce({ append, tail }, stream
   }
 }
 
-export async function misspeltOptionsAreNamed({ append, appendAll, finish, follow, tail }, stream, { direct }) {
-  const misspelt = { ...direct, expire_after: '1h' };
-  for (const failure of [await failureOf(appendAll(stream, [1], misspelt)), await failureOf(finish(stream, 'done', misspelt))]) {
-    same([failure.name, failure.stored, /no option 'expire_after'; allowed are .*expireAfter/.test(failure.message)], ['TypeError', 'no', true]);
+export async function misspeltOptionsAreNamed(library, stream, { direct }) {
+  const { append, followMany, group, tail } = library;
+  const verbs = group(stream, 'g', direct);
+  const many = followMany(direct);
+  const ofServer = {
+    append: [stream, 1], appendAll: [stream, [1]], appendMany: [[{ stream, data: 1 }]], finish: [stream, 'done'], tail: [stream, 1],
+    tails: [{ prefix: stream }, 1], read: [stream], follow: [stream, () => {}], followMany: [], consume: [stream, 'g', () => {}], group: [stream, 'g'],
+    listStreams: [], settings: [stream], configure: [stream, {}], erase: [stream, 'a'], eraseBefore: [stream, 'a'], deleteStream: [stream],
+  };
+  same(Object.keys(library).filter(name => !ofServer[name]), ['Postponement', 'Rejection', 'bytesOf', 'renewToken']);
+  const calls = [
+    ...Object.entries(ofServer).map(([name, given]) => [name, direct, options => library[name](...given, options)]),
+    ['add', {}, options => many.add(stream, () => {}, options)],
+    ['take', {}, options => verbs.take('c', options)],
+    ['release', {}, options => verbs.release('c', [], undefined, options)],
+    ['leave', {}, options => verbs.leave('c', options)],
+    ['pending', {}, options => verbs.pending(options)],
+  ];
+  for (const [name, usual, call] of calls) {
+    const refusalOf = options => failureOf((async () => (await call(options))?.next?.())());
+    for (const misspelt of [{ ...usual, if_match: 'a' }, { ...usual, if_match: null }, Object.assign(Object.create({ if_match: 'a' }), usual)]) {
+      const failure = await refusalOf(misspelt);
+      same([name, failure.name, failure.stored, failure.message.startsWith("there is no option 'if_match'; allowed are ")], [name, 'TypeError', 'no', true]);
+    }
+    for (const odd of [new Map(), 7, 'text', () => {}]) same([name, (await refusalOf(odd)).message.startsWith('options are an object')], [name, true]);
   }
+  same((await failureOf(library.finish(stream, direct))).message, 'finish takes a reason or null before its options');
   same((await failureOf(tail(stream, 1, direct))).status, 404);
 
-  const warnings = [];
-  const { warn } = console;
-  console.warn = warning => warnings.push(warning.split(';')[0]);
-  try {
-    await append(stream, 1, misspelt);
-    await append(stream, 2, { ...misspelt, finnish: 'done' });
-    await append(stream, 3, { ...direct, deadlineMs: 9_000, keepalive: false, finish: 'done', finishAfterIdle: '1h', expireAfter: '1h' });
-    const got = [];
-    await watch(follow, stream, event => got.push(event.data), { ...direct, after: 'earliest', onFinished: () => {} }).reaches('ended');
-    same(got, [1, 2, 3]);
-  } finally {
-    console.warn = warn;
+  class Options {
+    get url() { return direct.url; }
+    otherMethod() {}
   }
-  same(warnings, [
-    "append() ignores an option: there is no option 'expire_after'",
-    "append() ignores an option: there is no option 'finnish'",
-    "follow() ignores an option: there is no option 'onFinished'",
-  ]);
+  same((await append(stream, 1, new Options())).count, 1);
 }
 
 export async function waitBeginsWithTheFirstEvent({ appendAll, follow }, stream, { direct }) {
@@ -616,11 +625,9 @@ export async function nullCountsAsAbsent({ append, appendAll, consume, finish, f
   same(got, [0, 1, 0, 1]);
 }
 
-export async function bytesNeedATypeAndJoinAgain({ append, appendAll, bytesOf, read, tail }, stream, { direct }) {
+export async function bytesNeedATypeAndJoinAgain({ append, appendAll, bytesOf, read }, stream, { direct }) {
   const bytes = new TextEncoder().encode('潮汐 🌊 ok');
-  const warnings = await warningsOf(() => appendAll(`${stream}-json`, [bytes.slice(-1), { a: { b: new Error('x') } }, new Date(0), {}], direct));
-  same(warnings.map(warning => warning.split(' ')[2]), ['Uint8Array', 'Error']);
-  same((await tail(`${stream}-json`, 9, direct)).events[0].raw, '{"0":107}');
+  same((await failureOf(appendAll(stream, bytes, direct))).message.includes("use append() with 'contentType'"), true);
 
   const text = { ...direct, contentType: 'text/plain' };
   const calls = [append(stream, new Blob([bytes.subarray(0, 4)]), text), append(stream, bytes.subarray(4, 9), text),
@@ -897,9 +904,42 @@ export async function aTimeoutEndsACallAndSaysWhetherItWasSent({ append, read },
   same([failures.map(failure => failure.stored), await dataOf(read(stream, direct))], [['unknown', 'no'], [0, 2]]);
 }
 
-export async function valuesThatJsonLacksAreNamed({ appendAll }, stream, { direct }) {
-  same((await failureOf(appendAll(stream, [0, { n: 1n }], direct))).message.startsWith('the value at index 1'), true);
-  same(await warningsOf(() => appendAll(stream, [{ a: [NaN] }], direct)), ['an appended NaN is stored as null, because JSON lacks it']);
+export async function valuesThatJsonLacksAreNamed({ append, appendAll, appendMany, configure, consume, group, tail }, stream, { direct }) {
+  class Secret {
+    #value = 1;
+    get value() { return this.#value; }
+  }
+  const circle = { a: [] };
+  circle.a.push(circle);
+  const spoilt = [new Map([[1, 2]]), new Set([1]), new Error('x'), Promise.resolve(), NaN, -Infinity, Object(NaN), 1n, /x/, new WeakMap(), new Date(NaN), () => {},
+    Symbol('s'), new Uint8Array(1), new Float32Array(), new ArrayBuffer(1), new Blob(), new URLSearchParams('a=1'), new Headers(), [1].values(), new Secret(),
+    { toJSON: () => NaN }, { toJSON() {} }, undefined, ...globalThis.Buffer ? [globalThis.Buffer.of(1)] : []].map(value => [value, '']);
+  spoilt.push([circle, '.a[0]'], [new Array(1), '[0]'], [Object.assign([1], { total: 2 }), '.total'], [{ [Symbol('s')]: 1 }, '[Symbol(s)]'],
+    [Object.create({ base: 1 }), '.base'], [{ run() {} }, '.run']);
+  for (const [value, below] of spoilt) {
+    const deep = { fine: null, a: [0, { 'b c': [[[[[value]]]]] }] };
+    const path = `.a[1]["b c"][0][0][0][0][0]${below}, which JSON can't keep`;
+    const refusals = [
+      [append(stream, value, direct), 'the value ', below && ` at ${below}`],
+      [append(stream, deep, { ...direct, eventHeaders: { a: 'b' } }), 'the value ', ` at ${path}`],
+      [appendAll(stream, [0, deep], direct), 'the value at index 1 has ', ` at ${path}`],
+      [appendMany([{ stream, data: deep }], direct), 'the envelope at index 0 has ', ` at .data${path}`],
+      [append(stream, 1, { ...direct, eventHeaders: deep }), "the object of an event's headers has ", ` at ${path}`],
+      [configure(stream, deep, direct), 'the request has ', ` at ${path}`],
+      [group(stream, 'g', direct).create(deep), 'the request has ', ` at ${path}`],
+      [(async () => consume(stream, 'g', () => {}, { ...direct, settings: deep }))(), "the option 'settings' has ", ` at ${path}`],
+    ];
+    for (const [at, { name, stored, message }] of (await Promise.all(refusals.map(([call]) => failureOf(call)))).entries()) {
+      same([name, stored, message.startsWith(refusals[at][1]) && message.includes(refusals[at][2]) || message], ['TypeError', 'no', true]);
+    }
+  }
+  same((await failureOf(append(stream, 'a\ud83c', { ...direct, contentType: 'text/plain' }))).message.includes('half of a surrogate pair'), true);
+  same((await failureOf(tail(stream, 1, direct))).status, 404);
+
+  const twice = { n: 1 };
+  const kept = [{ absent: undefined }, new Date(0), new URL('http://a/'), [twice, twice], new class { n = 1; }(), Object.create(null), Object('s'), '\ud83c', null];
+  await appendAll(stream, kept, direct);
+  same((await tail(stream, 20, direct)).events.map(event => event.data), kept);
 }
 
 export async function settingsAreReadChangedAndReset({ configure, settings }, stream, { direct }) {

@@ -4,6 +4,7 @@ import base64
 import dataclasses
 import itertools
 import json
+import re
 import secrets
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -27,6 +28,8 @@ REASON_BYTES_MAX = 200
 
 _PAGE = '"events":[{'
 _DATA = ',"data":'
+# JSON makes a string of a key that is none, so it may then equal another key.
+_CONVERTED_KEY = re.compile(r'"(?:-?[0-9][-+.0-9e]*|true|false|null)":')
 
 
 def _plain(value: Any) -> object:
@@ -131,17 +134,47 @@ def encode_parts(
 
 def _body(values: Sequence[object], by_stream: Mapping[str, Sequence[object]]) -> bytes:
     try:
-        # Half a surrogate pair becomes its JSON escape.
-        return _lines(values).encode(errors="backslashreplace")
+        lines = _lines(values)
     except (TypeError, ValueError):
-        for stream, own in by_stream.items():
-            for index, value in enumerate(own):
-                try:
-                    _json(value)
-                except (TypeError, ValueError) as cause:
-                    kind = TypeError if isinstance(cause, TypeError) else ValueError
-                    raise kind(f"{cause}; that is in the event at index {index} for {stream!r}") from None
+        _refuse_flaws(by_stream)
         raise
+    if _CONVERTED_KEY.search(lines):
+        _refuse_flaws(by_stream)
+    # Half a surrogate pair becomes its JSON escape.
+    return lines.encode(errors="backslashreplace")
+
+
+def _refuse_flaws(by_stream: Mapping[str, Sequence[object]]) -> None:
+    for stream, own in by_stream.items():
+        for index, value in enumerate(own):
+            path: list[object] = []
+            try:
+                _check(value, path, [])
+            except (TypeError, ValueError) as cause:
+                kind = TypeError if isinstance(cause, TypeError) else ValueError
+                place = f"at {''.join(f'[{step!r}]' for step in path)} " if path else ""
+                raise kind(f"{cause}; that is {place}in the event at index {index} for {stream!r}") from None
+
+
+def _check(value: object, path: list[object], parents: list[int]) -> None:
+    """Raises for a part that JSON can't keep, and leaves `path` at that part."""
+    if id(value) in parents:
+        raise ValueError("a circular reference has no JSON form")
+    parts: Iterable[tuple[object, object]] = ()
+    if isinstance(value, dict):
+        if len(_decode_at(_json(dict.fromkeys(value)))[0]) < len(value):
+            raise ValueError("two keys have the same JSON form, as 1 and '1' do")
+        parts = value.items()
+    elif isinstance(value, list | tuple):
+        parts = enumerate(value)
+    elif isinstance(value, float):
+        _json(value)
+    elif not isinstance(value, str | int | None):
+        _check(_plain(value), path, [*parents, id(value)])
+    for step, part in parts:
+        path.append(step)
+        _check(part, path, [*parents, id(value)])
+        path.pop()
 
 
 def _lines(values: Sequence[object]) -> str:

@@ -25,12 +25,55 @@ def test_the_numbers_of_numpy_are_numbers(client, stream, data):
     assert data(stream) == [[2**62 + 1, 0.5, True]]
 
 
-@pytest.mark.parametrize(("bad", "error"), [(float("nan"), ValueError), (Decimal("inf"), ValueError), ({1}, TypeError)])
+@pytest.mark.parametrize(
+    ("bad", "error"),
+    [
+        (float("nan"), ValueError),
+        (Decimal("inf"), ValueError),
+        ({1}, TypeError),
+        (OSError("x"), TypeError),
+        ({(1, 2): 3}, TypeError),
+        ({1: "a", "1": "b"}, ValueError),
+        ({-1e20: "a", "-1e+20": "b"}, ValueError),
+        ({"null": "a", None: "b"}, ValueError),
+    ],
+)
 def test_a_bad_value_is_named(client, bad, error):
-    with pytest.raises(error, match="index 2 for 'b'"):
-        client.append_all("b", [0, 1, {"v": bad}])
+    with pytest.raises(error, match=r"at \['v'\]\[1\] in the event at index 2 for 'b'"):
+        client.append_all("b", [0, 1, {"u": [{}], "v": (0, bad)}])
     with pytest.raises(error, match="index 1 for 'b'"):
         client.append_many({"a": [0, 1], "b": [b"", bad]})
+
+
+def test_keys_that_stay_apart_become_strings(client, stream, data):
+    client.append(stream, {1: (2,), "2": Decimal(3), None: 0.5})
+    assert data(stream) == [{"1": [2], "2": "3", "null": 0.5}]
+
+
+def test_a_circle_is_named(client):
+    circle = {"a": []}
+    circle["a"].append(circle)
+    with pytest.raises(ValueError, match=r"circular .* at \['a'\]\[0\] in"):
+        client.append("b", circle)
+
+
+def test_each_call_refuses_an_unknown_option(client, stream):
+    calls = [
+        lambda **odd: client.append(stream, 1, **odd),
+        lambda **odd: client.append_all(stream, [1], **odd),
+        lambda **odd: client.send(stream, 1, **odd),
+        lambda **odd: client.append_many({stream: [1]}, **odd),
+        lambda **odd: client.finish(stream, **odd),
+        lambda **odd: client.tail(stream, **odd),
+        lambda **odd: client.read(stream, **odd),
+        lambda **odd: client.follow(stream, **odd),
+        lambda **odd: client.tails(prefix=stream, **odd),
+        lambda **odd: client.follow_many().add(stream, **odd),
+        lambda **odd: client.consume(stream, "g", print, **odd),
+    ]
+    for call in calls:
+        with pytest.raises(TypeError, match="ifMatch"):
+            call(ifMatch="x")
 
 
 def test_a_table_is_not_taken_for_its_column_names(client):

@@ -1,7 +1,7 @@
 // The calls that write to a stream.
 import { asError, Call } from './calls.js';
 import { laneOf } from './lanes.js';
-import { checkTimeLimit, refuseUnknown, warnOfUnknown, withoutNulls } from './options.js';
+import { checkTimeLimit, optionsOf } from './options.js';
 import { payloadOfAll, payloadOfOne, checkedHeaders } from './payloads.js';
 import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
@@ -11,26 +11,22 @@ import { ISOLATES_CALLS } from './runtime.js';
 
 const APPEND_OPTIONS = ['url', 'token', 'deadlineMs', 'keepalive', 'finish', 'finishAfterIdle', 'expireAfter', 'contentType', 'ifMatch',
   'ifEmpty', 'sameStream', 'maxQueuedBytes', 'shareRequests', 'timeoutMs', 'useFetch', 'eventHeaders', 'idempotencyKey'];
+const FINISH_OPTIONS = APPEND_OPTIONS.filter(option => option !== 'finish');
 
 /** @type {typeof Api.append} */
 export function append(stream, value, given) {
-  return store(stream, given, options => {
-    warnOfUnknown('append', options, APPEND_OPTIONS);
-    return payloadOfOne(value, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders));
-  });
+  return store(stream, given, options => payloadOfOne(value, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders)));
 }
 
 /** @type {typeof Api.appendAll} */
 export function appendAll(stream, values, given) {
-  return store(stream, given, options => {
-    refuseUnknown(options, APPEND_OPTIONS);
-    return payloadOfAll(values, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders));
-  });
+  return store(stream, given, options => payloadOfAll(values, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders)));
 }
 
 /** @type {typeof Api.finish} */
-export function finish(stream, reason, options) {
-  return appendAll(stream, [], { ...options, finish: `${reason ?? 'done'}` });
+export async function finish(stream, reason, given) {
+  if (typeof (reason ?? '') === 'object') throw unusable('finish takes a reason or null before its options');
+  return appendAll(stream, [], { ...optionsOf(given, FINISH_OPTIONS), finish: `${reason ?? 'done'}` });
 }
 
 /**
@@ -41,8 +37,9 @@ export function finish(stream, reason, options) {
  */
 function store(stream, given, encode) {
   try {
-    const options = withoutNulls(given);
+    const options = optionsOf(given, APPEND_OPTIONS);
     if (options.finish === false) options.finish = undefined;
+    if (typeof options.finish === 'object') throw unusable("the option 'finish' is a reason, such as 'done'");
     if (options.ifMatch !== undefined && !/^"?[\w-]+"?$/.test(options.ifMatch)) throw unusable("the option 'ifMatch' isn't a cursor or an id");
     const key = options.idempotencyKey;
     if (key !== undefined && !(typeof key === 'string' && /^[ -~]{1,255}$/.test(key) && key.trim())) {

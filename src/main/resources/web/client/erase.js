@@ -1,5 +1,5 @@
 // Erases events.
-import { refuseUnknown, withoutNulls } from './options.js';
+import { optionsOf } from './options.js';
 import { unusable } from './problems.js';
 import { addressOf, askForText } from './requests.js';
 import { retrying } from './retries.js';
@@ -31,8 +31,7 @@ export async function eraseBefore(stream, bound, given) {
  * @returns {Promise<Api.Erased>}
  */
 async function send(stream, path, query, given) {
-  const options = withoutNulls(given);
-  refuseUnknown(options, ['url', 'token', 'deadlineMs', 'signal', 'useFetch']);
+  const options = optionsOf(given, ['url', 'token', 'deadlineMs', 'signal', 'useFetch']);
   addressOfStream(options.url, stream); // throws if no stream can have the name
   const address = addressOf(options.url, stream, path, query);
   return JSON.parse(await retrying(() => askForText(address, options, { method: 'DELETE', waitMs: ERASURE_MS, signal: options.signal }), options));

@@ -3,7 +3,7 @@ import { Crowd } from './crowds.js';
 import { FOLLOW_OPTIONS, followIn } from './follow.js';
 import { parsePage } from './messages.js';
 import { TIMES } from './network.js';
-import { refuseUnknown, withoutNulls } from './options.js';
+import { optionsOf } from './options.js';
 import { errorOf, needsUpgrade, unusable } from './problems.js';
 import { askForText, streamsAddress } from './requests.js';
 import { reading, retrying } from './retries.js';
@@ -12,25 +12,24 @@ import { STREAMS_MAX } from './shared.js';
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
 const CONNECTION_OPTIONS = ['url', 'token', 'transport', 'useFetch'];
+const TAILS_OPTIONS = ['prefix', 'streams', 'cursors', 'url', 'token', 'view', 'deadlineMs', 'signal', 'useFetch'];
 /** Further time for a page, whose first entry may come from object storage. */
 const TAILS_MS = 20_000;
 
 /** @type {typeof Api.followMany} */
 export function followMany(given) {
-  const common = withoutNulls(given);
-  refuseUnknown(common, FOLLOW_OPTIONS);
+  const common = optionsOf(given, FOLLOW_OPTIONS);
   const crowd = new Crowd(common.url, common.token, 'always');
   /** @type {Map<string, Api.Subscription>} */
   const followed = new Map();
   let closed = false;
   return {
     add(stream, onEvent, own) {
-      refuseUnknown(own ?? {}, FOLLOW_OPTIONS.filter(option => !CONNECTION_OPTIONS.includes(option)));
+      const options = optionsOf(own, FOLLOW_OPTIONS.filter(option => !CONNECTION_OPTIONS.includes(option)));
       if (closed) throw unusable('these subscriptions are closed');
       const name = `${stream}`.normalize();
       if (followed.has(name)) throw unusable(`stream '${name}' is followed already; remove it first`);
-      const present = [common, own ?? {}].flatMap(Object.entries).filter(([, value]) => value !== undefined && value !== null);
-      const subscription = followIn(crowd, name, onEvent, { awaitHandler: true, ...Object.fromEntries(present) }, () => followed.delete(name));
+      const subscription = followIn(crowd, name, onEvent, { awaitHandler: true, ...common, ...options }, () => followed.delete(name));
       followed.set(name, subscription);
       return subscription;
     },
@@ -50,12 +49,11 @@ export function followMany(given) {
  * @returns {ReturnType<typeof Api.tails>}
  */
 export async function* tails(which, n, given) {
-  const options = withoutNulls({ ...which, ...given });
+  const options = { ...optionsOf(which, TAILS_OPTIONS), ...optionsOf(/** @type {typeof which} */ (given), TAILS_OPTIONS) };
   const { prefix, streams, url, view, signal } = options;
   if ((prefix === undefined) === !(streams ?? options.cursors) || typeof streams === 'string') {
     throw unusable('tails takes either { prefix }, or { streams: [name] } and { cursors: { name: cursor } }');
   }
-  refuseUnknown(options, ['prefix', 'streams', 'cursors', 'url', 'token', 'view', 'deadlineMs', 'signal', 'useFetch']);
   const places = options.cursors instanceof Map ? [...options.cursors] : Object.entries(options.cursors ?? {});
   const cursors = new Map(places.map(([name, cursor]) => [name.normalize(), cursor]));
   streamsAddress(url, ''); // throws at once if the option 'url' is wrong

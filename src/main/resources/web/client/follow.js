@@ -3,7 +3,7 @@ import { NO_CONNECTION, noSpareConnection } from './connections.js';
 import { Crowd } from './crowds.js';
 import { parse } from './messages.js';
 import { isTidemarks } from './network.js';
-import { checkTimeLimit, warnOfUnknown, withoutNulls } from './options.js';
+import { checkTimeLimit, optionsOf } from './options.js';
 import { endOf, FINISHED, isAbsence, needsUpgrade, problemOf, tell } from './problems.js';
 import { addressOf } from './requests.js';
 import { LOOK_MS, pauseMs } from './retries.js';
@@ -22,9 +22,7 @@ export const FOLLOW_OPTIONS = ['after', 'tail', 'filter', 'onSearched', 'awaitHa
 
 /** @type {typeof Api.follow} */
 export function follow(stream, onEvent, given) {
-  const options = withoutNulls(given);
-  warnOfUnknown('follow', options, FOLLOW_OPTIONS);
-  const { url, token, transport } = options;
+  const { url, token, transport } = optionsOf(given, FOLLOW_OPTIONS);
   return followIn(transport ? new Crowd(url, token, 'never') : Crowd.of(url, token), stream, onEvent, given);
 }
 
@@ -37,7 +35,7 @@ export function follow(stream, onEvent, given) {
  * @returns {Api.Subscription}
  */
 export function followIn(crowd, stream, onEvent, given, onClose) {
-  const options = withoutNulls(given);
+  const options = optionsOf(given, FOLLOW_OPTIONS);
   const name = `${stream}`.normalize();
   const { tail, filter, url, view, transport, awaitHandler, waitMs, wait = waitMs !== undefined } = options;
   checkTimeLimit('waitMs', waitMs, 0);

@@ -1,10 +1,11 @@
 // Appends to many streams with one request. The envelopes of one stream are a part, and only parts that can still succeed are sent again.
 import { noAcknowledgement } from './batches.js';
 import { asError, Call } from './calls.js';
+import { jsonOf } from './json.js';
 import { isTimeout, mayHaveStored, mayPass, TIMES, tryMs } from './network.js';
-import { checkTimeLimit, refuseUnknown, withoutNulls } from './options.js';
+import { checkTimeLimit, optionsOf } from './options.js';
 import { errorOfPart } from './parts.js';
-import { ENVELOPES, jsonOf, checkedHeaders } from './payloads.js';
+import { ENVELOPES, checkedHeaders } from './payloads.js';
 import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
 import { ask, streamsAddress } from './requests.js';
@@ -26,8 +27,7 @@ const manyWriters = new Map();
 /** @type {typeof Api.appendMany} */
 export function appendMany(envelopes, given) {
   try {
-    const options = withoutNulls(given);
-    refuseUnknown(options, MANY_OPTIONS);
+    const options = optionsOf(given, MANY_OPTIONS);
     checkTimeLimit('timeoutMs', options.timeoutMs, 1);
     const parts = partsOf(envelopes);
     // The route lies beside /v1/streams.
@@ -57,10 +57,10 @@ function partsOf(envelopes) {
   Array.from(envelopes).forEach((envelope, at) => {
     const stream = envelope?.stream;
     if (typeof stream !== 'string') throw unusable(`the envelope at index ${at} has no 'stream'`);
-    checkedHeaders(envelope.headers);
     const part = parts.get(stream) ?? { stream, lines: [], inDoubt: false };
     parts.set(stream, part);
     part.lines.push(jsonOf(envelope, `the envelope at index ${at}`));
+    checkedHeaders(envelope.headers);
   });
   if (parts.size === 0) throw new RangeError('there is nothing to append');
   return [...parts.values()];

@@ -1,5 +1,6 @@
 // Checks the options of calls.
 import { unusable } from './problems.js';
+import { typeOf } from './runtime.js';
 
 /** A timer for a longer time fires at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -8,52 +9,29 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 const warnings = new Set();
 
 /**
+ * Throws for an option that the call doesn't have.
+ *
  * @template {object} T
  * @param {T | null | undefined} options
- * @returns {{[K in keyof T]?: NonNullable<T[K]>}} a copy in which null is undefined, so that defaults apply
+ * @param {string[]} known
+ * @param {string} [advice] ends the error's message
+ * @returns {{[K in keyof T]?: NonNullable<T[K]>}} a copy without the options that are null or undefined, so that defaults apply
  */
-export function withoutNulls(options) {
+export function optionsOf(options, known, advice = '') {
   const given = /** @type {any} */ (options ?? {});
+  if (typeOf(given) !== 'Object') throw unusable(`options are an object with fields such as '${known[0]}', not a value of the type ${typeOf(given)}`);
   const copy = /** @type {any} */ ({});
-  // Options may be inherited, as the methods and getters of a class are.
+  // Options may be inherited, as the methods and getters of a class are. A class may have other methods too.
   for (let owner = given; owner && owner !== Object.prototype; owner = Object.getPrototypeOf(owner)) {
-    for (const name of Object.getOwnPropertyNames(owner).filter(name => !(name in copy))) {
-      const enumerable = Object.prototype.propertyIsEnumerable.call(given, name);
-      if (enumerable) copy[name] = given[name] ?? undefined;
-      else Object.defineProperty(copy, name, { value: given[name] ?? undefined, enumerable, writable: true });
+    for (const name of Object.getOwnPropertyNames(owner)) {
+      if (known.includes(name)) {
+        if (given[name] !== undefined && given[name] !== null) copy[name] = given[name];
+      } else if (owner === given || (typeof given[name] !== 'function' && name !== '__proto__')) {
+        throw unusable(`there is no option '${name}'; allowed are ${known.join(', ')}${advice}`);
+      }
     }
   }
   return copy;
-}
-
-/**
- * @param {object} options
- * @param {string[]} known
- * @returns {string[]} a message for each option that isn't known
- */
-export function unknownIn(options, known) {
-  const unknown = Object.keys(options ?? {}).filter(option => !known.includes(option));
-  return unknown.map(option => `there is no option '${option}'; allowed are ${known.join(', ')}`);
-}
-
-/**
- * @param {object} options
- * @param {string[]} known
- */
-export function refuseUnknown(options, known) {
-  const [unknown] = unknownIn(options, known);
-  if (unknown) throw unusable(unknown);
-}
-
-/**
- * Warns once of each unknown option. `follow` and `append` don't refuse one, because working programs pass them objects with other fields.
- *
- * @param {string} call name of the function
- * @param {object} options
- * @param {string[]} known
- */
-export function warnOfUnknown(call, options, known) {
-  for (const unknown of unknownIn(options, known)) warnOnce(`${call}() ignores an option: ${unknown}`);
 }
 
 /** @param {string} warning one of few texts, because each is remembered */

@@ -1,15 +1,10 @@
 // Makes the body of an append. It is made at the call, so the caller may change its values afterwards.
-import { warnOnce } from './options.js';
+import { jsonOf } from './json.js';
 import { unusable } from './problems.js';
 import { typeOf } from './runtime.js';
 
 export const NDJSON = 'application/x-ndjson';
 export const ENVELOPES = 'application/vnd.tidemark.events+ndjson';
-/** Types whose JSON lacks their content. */
-const NOT_FOR_JSON = /^(ArrayBuffer|Blob|File|Error|DOMException|Map|Set|Promise|ReadableStream|Response)$/;
-/** A value is searched deeply only if its JSON has a sign of those types, of bytes, or of NaN. */
-const SUSPECT_JSON = /\{}|\{"0":|\{"type":"Buffer"|null/;
-const SEARCH_DEPTH = 4;
 /** The server splits, decodes or refuses a body of these types, so an envelope would store something else. */
 const NOT_PLAIN_BYTES = /^\s*(text|multipart)\/|json|charset|x-www-form-urlencoded/i;
 /** The types of a body with an event on each line. */
@@ -61,6 +56,7 @@ export function payloadOfOne(value, contentType, finishes, headers) {
 export function checkedHeaders(headers) {
   if (headers === undefined || headers === null) return undefined;
   if (typeOf(headers) !== 'Object') throw unusable("an event's headers are an object such as { type: 'paid' }");
+  jsonOf(headers, "the object of an event's headers");
   return Object.values(headers).some(value => value !== undefined) ? headers : undefined;
 }
 
@@ -108,12 +104,12 @@ function isBlob(value) {
  */
 export function payloadOfAll(values, contentType, mayBeEmpty, headers) {
   if (typeof values === 'string' || !values?.[Symbol.iterator]) throw new TypeError('appendAll takes an array of values');
-  if (typeOf(values) === 'Uint8Array') warnOnce("appendAll() makes an event of each byte of a Uint8Array; use append() with 'contentType'");
+  if (typeOf(values) === 'Uint8Array') throw unusable("appendAll() would make an event of each byte; use append() with 'contentType'");
   const isJson = contentType === undefined;
   const lines = Array.from(values, (value, at) => (isJson ? jsonOf(value, `the value at index ${at}`) : envelopeOf(value, contentType)));
   if (lines.length === 0 && !mayBeEmpty) throw new RangeError('there is nothing to append');
   if (headers) {
-    const head = `{"headers":${jsonOf(headers, "the option 'eventHeaders'")},`;
+    const head = `{"headers":${JSON.stringify(headers)},`;
     const body = lines.map(line => head + (isJson ? `"data":${line}}` : line.slice(1))).join('\n');
     return { type: ENVELOPES, body, lines: lines.length, events: lines.length };
   }
@@ -122,41 +118,10 @@ export function payloadOfAll(values, contentType, mayBeEmpty, headers) {
 
 /**
  * @param {unknown} value
- * @param {string} name names the value in an error
- * @returns {string}
- */
-export function jsonOf(value, name) {
-  let json;
-  try {
-    json = JSON.stringify(value);
-  } catch (cause) {
-    throw cause instanceof TypeError ? Object.assign(unusable(`${name} isn't JSON: ${cause.message}`), { cause }) : cause;
-  }
-  if (json === undefined) throw unusable(`${name} isn't JSON`);
-  warnOfLoss(value, SUSPECT_JSON.test(json) ? SEARCH_DEPTH : 1);
-  return json;
-}
-
-/**
- * @param {any} value
- * @param {number} depth levels below the value to look at
- */
-function warnOfLoss(value, depth) {
-  if (typeof value === 'number' && !Number.isFinite(value)) warnOnce(`an appended ${value} is stored as null, because JSON lacks it`);
-  if (typeof value !== 'object' || value === null || (value.toJSON && !ArrayBuffer.isView(value))) return;
-  const type = typeOf(value);
-  if (NOT_FOR_JSON.test(type) || ArrayBuffer.isView(value)) {
-    warnOnce(`an appended ${type} is stored as JSON, which doesn't keep it; convert it, or store bytes with the option 'contentType'`);
-  } else if (depth > 0) {
-    for (const inner of Object.values(value)) warnOfLoss(inner, depth - 1);
-  }
-}
-
-/**
- * @param {unknown} value
  * @returns {Uint8Array<ArrayBuffer>} a copy
  */
 function exactBytes(value) {
+  if (typeof value === 'string' && /\p{Surrogate}/u.test(value)) throw unusable("the text has half of a surrogate pair, which UTF-8 can't keep");
   if (typeof value === 'string') return new TextEncoder().encode(value);
   if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
   if (typeOf(value) === 'ArrayBuffer') return new Uint8Array(/** @type {ArrayBuffer} */ (value)).slice();

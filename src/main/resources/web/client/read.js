@@ -1,7 +1,7 @@
 // Reads stored events: the newest ones, or a range.
 import { parse, parsePage } from './messages.js';
 import { TIMES } from './network.js';
-import { refuseUnknown, withoutNulls } from './options.js';
+import { optionsOf } from './options.js';
 import { NDJSON } from './payloads.js';
 import { errorOf, unusable } from './problems.js';
 import { addressOf, askForText } from './requests.js';
@@ -9,6 +9,7 @@ import { reading } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
+const TAIL_OPTIONS = ['url', 'token', 'before', 'filter', 'view', 'deadlineMs', 'signal', 'useFetch'];
 const READ_OPTIONS = ['url', 'token', 'after', 'before', 'from', 'to', 'order', 'limit', 'filter', 'view', 'onGap', 'deadlineMs', 'signal',
   'useFetch'];
 const PAGE_EVENTS = 1_000;
@@ -17,7 +18,7 @@ const PAGE_MS = 110_000;
 
 /** @type {typeof Api.tail} */
 export async function tail(stream, n, given) {
-  const options = withoutNulls(given);
+  const options = optionsOf(given, TAIL_OPTIONS);
   const { url, view, filter, before, signal } = options;
   n ??= 10;
   const address = before
@@ -47,8 +48,7 @@ function linesOfTail(text) {
  * @returns {ReturnType<typeof Api.read>}
  */
 export async function* read(stream, given) {
-  const options = withoutNulls(given);
-  refuseUnknown(options, READ_OPTIONS);
+  const options = optionsOf(given, READ_OPTIONS);
   const { url, after, before, from, to, order, limit = Infinity, filter, view, signal } = options;
   if (!(limit >= 0)) throw unusable("the option 'limit' must be a number of events, from 0");
   const onGap = options.onGap ?? (gap => {

@@ -1,6 +1,7 @@
 // Addresses, and single HTTP requests.
 import { fetchUnlessStuck, sweepIdleConnections } from './connections.js';
 import { dispatcherFor, dispatchWhole, noteReached } from './dispatch.js';
+import { jsonOf } from './json.js';
 import { isBadHandshake, isKnown, isOutage, isTidemarks, isTimeout, noteKnown, TIMES } from './network.js';
 import { warnOnce } from './options.js';
 import { isAbsence, unusable } from './problems.js';
@@ -117,6 +118,7 @@ async function askWithRenewal(source, once) {
  * @returns {Promise<string>}
  */
 export async function askForText(address, access, { method, accept, body, waitMs = 0, silenceMs = TIMES.answer + waitMs, signal }) {
+  const json = body && jsonOf(body, 'the request');
   const abort = new AbortController();
   const stop = () => abort.abort(signal?.reason);
   signal?.throwIfAborted();
@@ -128,7 +130,6 @@ export async function askForText(address, access, { method, accept, body, waitMs
     hasHeard = false;
     timer = setTimeout(look, silenceMs);
   };
-  const json = body && JSON.stringify(body);
   const headers = { ...(accept && { Accept: accept }), ...(json && { 'Content-Type': 'application/json' }) };
   let timer = silenceMs < Infinity ? setTimeout(look, silenceMs + (json?.length ?? 0) * TIMES.slowByte) : undefined;
   try {

@@ -1,6 +1,6 @@
 // Lists, configures and deletes streams.
 import { laneOf } from './lanes.js';
-import { refuseUnknown, withoutNulls } from './options.js';
+import { optionsOf } from './options.js';
 import { errorOf, unusable } from './problems.js';
 import { addressOf, askForText, streamsAddress } from './requests.js';
 import { retrying } from './retries.js';
@@ -15,8 +15,7 @@ const DELETION_MS = 50_000;
  * @returns {ReturnType<typeof Api.listStreams>}
  */
 export async function* listStreams(given) {
-  const options = withoutNulls(given);
-  refuseUnknown(options, ['url', 'token', 'prefix', 'deadlineMs', 'signal', 'useFetch']);
+  const options = optionsOf(given, ['url', 'token', 'prefix', 'deadlineMs', 'signal', 'useFetch']);
   const { url, signal } = options;
   const prefix = options.prefix?.normalize() ?? '';
   const query = { limit: 1_000, prefix: prefix || undefined, after: undefined };
@@ -57,8 +56,7 @@ export async function configure(stream, changes, given) {
  * @returns {Promise<Api.StreamSettings>}
  */
 async function askForSettings(stream, given, request) {
-  const options = withoutNulls(given);
-  refuseUnknown(options, ['url', 'token', 'deadlineMs', 'signal', 'useFetch']);
+  const options = optionsOf(given, ['url', 'token', 'deadlineMs', 'signal', 'useFetch']);
   const address = addressOfStream(options.url, stream);
   return JSON.parse(await retrying(() => askForText(address, options, { ...request, signal: options.signal }), options)).settings;
 }
@@ -74,8 +72,7 @@ export function addressOfStream(url, stream) {
 
 /** @type {typeof Api.deleteStream} */
 export async function deleteStream(stream, given) {
-  const options = withoutNulls(given);
-  refuseUnknown(options, ['url', 'token', 'useFetch']);
+  const options = optionsOf(given, ['url', 'token', 'useFetch']);
   const address = addressOfStream(options.url, stream);
   const lane = laneOf(options.url, stream);
   // One try only: a second one could hit a new stream of this name.

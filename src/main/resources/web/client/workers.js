@@ -1,7 +1,8 @@
 // Runs the workers of one call of `consume` side by side, and reports their states as one.
 import { startWorker } from './consume.js';
 import { group } from './group.js';
-import { checkTimeLimit, unknownIn, withoutNulls } from './options.js';
+import { jsonOf } from './json.js';
+import { checkTimeLimit, optionsOf } from './options.js';
 import { FINISHED, tell, unusable } from './problems.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
@@ -13,9 +14,8 @@ const TROUBLE_MS = 10_000;
 
 /** @type {typeof Api.consume} */
 export function consume(stream, name, onEvent, given) {
-  const options = withoutNulls(given);
-  const [unknown] = unknownIn(options, CONSUME_OPTIONS);
-  if (unknown) throw unusable(`${unknown}. 'after' and 'filter' belong into 'settings'`);
+  const options = optionsOf(given, CONSUME_OPTIONS, ". 'after' and 'filter' belong into 'settings'");
+  if (!jsonOf(options.settings ?? {}, "the option 'settings'").startsWith('{')) throw unusable("the option 'settings' is an object such as { ack_wait: '1m' }");
   checkTimeLimit('handlerTimeoutMs', options.handlerTimeoutMs, 1);
   const { concurrency = 1, consumer = `worker-${Math.random().toString(36).slice(2)}`, onState = logOfStates(stream) } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > CONCURRENCY_MAX) {

@@ -9,15 +9,12 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** An event to append. Immutable and thread-safe. */
 public final class NewEvent {
     static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
     private static final String JSON = "application/json";
-
-    private static final AtomicBoolean WARNED = new AtomicBoolean();
 
     private final String contentType;
     private final byte[] payload;
@@ -31,7 +28,11 @@ public final class NewEvent {
         this.headers = headers;
     }
 
-    /** Creates an event with one JSON value. The server keeps the bytes as they are, and refuses malformed JSON. */
+    /**
+     * Creates an event with one JSON value. The server keeps the bytes as they are, and refuses malformed JSON.
+     *
+     * @throws IllegalArgumentException if the text has half of a surrogate pair
+     */
     public static NewEvent json(String json) {
         return new NewEvent(JSON, utf8(json), null, Map.of());
     }
@@ -41,18 +42,19 @@ public final class NewEvent {
         return new NewEvent(JSON, json.clone(), null, Map.of());
     }
 
-    /** Creates an event with plain text. */
+    /**
+     * Creates an event with plain text.
+     *
+     * @throws IllegalArgumentException if the text has half of a surrogate pair
+     */
     public static NewEvent text(String text) {
         return new NewEvent("text/plain", utf8(text), null, Map.of());
     }
 
-    /** Encodes the text, and warns once if a text was cut inside a surrogate pair. */
     private static byte[] utf8(String text) {
-        if (hasHalfACharacter(text) && !WARNED.getAndSet(true)) {
-            System.getLogger(NewEvent.class.getName())
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "an event has half of a surrogate pair, which is stored as '?'; cut texts only between code points");
+        if (hasHalfACharacter(text)) {
+            throw new IllegalArgumentException(
+                    "the event has half of a surrogate pair, which UTF-8 can't keep; cut texts only between code points");
         }
         return text.getBytes(StandardCharsets.UTF_8);
     }

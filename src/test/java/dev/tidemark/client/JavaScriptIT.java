@@ -37,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code tidemark.js} in Node.js and in Chromium: the cases of {@code src/test/js/cases.mjs}, and the examples of the documents. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class JavaScriptIT {
     private static final Chromium CHROMIUM = new Chromium();
 
@@ -256,6 +255,7 @@ class JavaScriptIT {
     }
 
     @Test
+    @Nightly
     void inChromium() throws Exception {
         List<String> cases = Stream.of(EVERYWHERE, OF_GROUPS, IN_A_BROWSER)
                 .flatMap(List::stream)
@@ -290,6 +290,7 @@ class JavaScriptIT {
 
     /** npm packs a folder as it does the clone of a git URL. */
     @Test
+    @Nightly
     void theRepositoryAndTheReleaseInstallAsDependencies() throws Exception {
         String install = """
                 top=$PWD && packaging/npm-package "$1/release" && cd "$1" && echo '{}' >package.json &&
@@ -325,6 +326,7 @@ class JavaScriptIT {
     }
 
     @Test
+    @Nightly
     void theExampleOfTheManualRuns() throws Exception {
         CHROMIUM.open("<script type=module>" + example("docs/javascript.md", "manual") + "</script>");
         await().untilAsserted(() -> assertEquals(

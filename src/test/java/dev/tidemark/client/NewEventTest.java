@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.tidemark.client.wire.JsonText;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -25,5 +26,14 @@ class NewEventTest {
                 {"headers":{"a":""},"base64":"MSA=","content_type":"application/json"}
                 """, new String(AppendCall.of(events, Expect.anything()).body, UTF_8));
         assertThrows(IllegalArgumentException.class, () -> plain.withHeader("a", "🌊".substring(1)));
+    }
+
+    @Test
+    void halfOfACharacterNeverBecomesAQuestionMark() {
+        for (String cut : List.of("a\ud83c", "\udf0aa", "🌊\udf0a\ud83c")) {
+            assertThrows(IllegalArgumentException.class, () -> NewEvent.text(cut));
+            assertThrows(IllegalArgumentException.class, () -> NewEvent.json('"' + cut + '"'));
+        }
+        assertEquals("\"🌊\\udf0a\\ud83c\"", JsonText.quote("🌊\udf0a\ud83c"));
     }
 }

@@ -70,17 +70,18 @@ public final class JsonText {
         };
     }
 
-    /** The JSON string for {@code text}, with quotes. */
+    /** The JSON string for {@code text}, with quotes. Half of a surrogate pair is escaped, because UTF-8 would make it a '?'. */
     public static String quote(String text) {
         StringBuilder token = new StringBuilder("\"");
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
+        for (int i = 0; i < text.length(); ) {
+            int c = text.codePointAt(i);
+            i += Character.charCount(c);
             if (c == '"' || c == '\\') {
-                token.append('\\').append(c);
-            } else if (c < 0x20) {
-                token.append(String.format("\\u%04x", (int) c));
+                token.append('\\').appendCodePoint(c);
+            } else if (c < 0x20 || (c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE)) {
+                token.append(String.format("\\u%04x", c));
             } else {
-                token.append(c);
+                token.appendCodePoint(c);
             }
         }
         return token.append('"').toString();
