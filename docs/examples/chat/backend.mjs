@@ -3,7 +3,8 @@ import { sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { append, configure, consume, erase, read } from 'tidemark';
+import { append, configure, consume, erase } from 'tidemark';
+import { serveFile } from '../files.mjs';
 
 /**
  * @param {string} sub the user
@@ -17,20 +18,28 @@ function tokenFor(sub, tidemark) {
 
 const server = { url: 'http://127.0.0.1:8440', token: () => tokenFor('backend', 'manage:chat/ write:inbox/') };
 const rooms = Array.from({ length: 100 }, (_, n) => `chat/${n}`);
-const kinds = Object.entries({ messages: {}, edits: {}, erased: {}, typing: { event_max_age: '10s' }, online: { event_max_age: '30s' } });
-for (const [kind, settings] of kinds) await Promise.all(rooms.map(room => configure(`${room}/${kind}`, settings, server)));
+const kinds = Object.entries({ messages: {}, erased: {}, online: { event_max_age: '30s' } });
+const patient = { ...server, deadlineMs: 600_000 };
+for (const [kind, settings] of kinds) await Promise.all(rooms.map(room => configure(`${room}/${kind}`, settings, patient)));
 
 /** @param {string} user */
-const scopesOf = user => `${user === 'visitor' ? 'read+append:chat/7/ read+append:chat/9/' : 'read+append:chat/'} read:inbox/${user}/`;
+const prefixesOf = user => (user === 'visitor' ? ['chat/7/', 'chat/9/'] : ['chat/']);
+/** @param {string} user */
+const scopesOf = user => [...prefixesOf(user).map(prefix => `read+append:${prefix}`), `read:inbox/${user}/`].join(' ');
 
-consume('chat/0/messages', 'mentions', async ({ id, data, headers }) => {
-  const user = typeof data?.text === 'string' && /@(\w{1,32})/.exec(data.text)?.[1];
-  const by = headers?.['tidemark-sender']?.replace(/^jwt:/, '');
-  if (user) await append(`inbox/${user}/mentions`, { id, by }, { ...server, idempotencyKey: `chat/0/messages ${id}` });
-}, server);
+// A name after an @, unless that is a part of an address.
+const MENTION = /(?<=(?<![\p{L}\p{N}_/])@)\w{1,32}(?![\p{L}\p{N}_@])/gu;
 
-/** @type {Record<string, string>} */
-const files = { '/': 'chat.html', '/chat.css': 'chat.css', '/colours.css': '../colours.css' };
+for (const room of rooms) {
+  consume(`${room}/messages`, 'mentions', async ({ id, data, headers }) => {
+    if (typeof data?.text !== 'string' || data.text.length > 2000) return;
+    const by = headers?.['tidemark-sender']?.replace(/^jwt:/, '');
+    for (const user of new Set(data.text.match(MENTION))) {
+      if (!prefixesOf(user).some(prefix => `${room}/`.startsWith(prefix))) continue;
+      await append(`inbox/${user}/mentions`, { room, id, by }, { ...patient, idempotencyKey: `${room} ${id}` });
+    }
+  }, server);
+}
 
 /**
  * @param {import('node:http').IncomingMessage} request
@@ -39,23 +48,17 @@ const files = { '/': 'chat.html', '/chat.css': 'chat.css', '/colours.css': '../c
 async function respond(request, response) {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://backend');
   const user = searchParams.get('user') ?? 'guest';
-  if (request.method === 'GET' && pathname !== '/token') {
-    response.setHeader('Content-Type', pathname.endsWith('.css') ? 'text/css' : 'text/html');
-    return readFileSync(new URL(files[pathname] ?? files['/'], import.meta.url));
-  }
+  if (request.method === 'GET' && pathname !== '/token') return serveFile(new URL('chat.html', import.meta.url), pathname, response);
   // The name becomes a part of a scope, where a space would begin another.
   if (!/^\w{1,32}$/.test(user)) throw new Error('a name has 1 to 32 letters and digits');
-  if (pathname === '/token') return tokenFor(user, scopesOf(user));
+  if (pathname === '/token') return response.end(tokenFor(user, scopesOf(user)));
   const { room, id } = /** @type {{ room: string, id: string }} */ (await json(request));
   if (!rooms.includes(room)) throw new Error('no such room');
   if (pathname !== '/erase' || user !== 'moderator') throw new Error('not allowed');
   await erase(`${room}/messages`, id, server);
-  const edits = read(`${room}/edits`, { ...server, filter: `@.id == ${JSON.stringify(id)}`, onGap: console.warn });
-  for await (const edit of edits) await erase(`${room}/edits`, edit.id, server);
-  return (await append(`${room}/erased`, { id }, { ...server, token: tokenFor(user, scopesOf(user)) })).last;
+  await append(`${room}/erased`, { id }, { ...server, token: tokenFor(user, scopesOf(user)) });
+  return response.end();
 }
 
-createServer((request, response) => respond(request, response).then(
-  body => response.end(body),
-  error => response.writeHead(400, { 'Content-Type': 'text/plain' }).end(error.message),
-)).listen(8000, '127.0.0.1', () => console.log('ready'));
+createServer((request, response) => respond(request, response).catch(error => response.writeHead(400, { 'Content-Type': 'text/plain' }).end(error.message)))
+  .listen(8000, '127.0.0.1', () => console.log('ready'));

@@ -3,3 +3,4 @@ http:
 streams:
   rules:
     - { prefix: "devices/", event_max_age: 30d }
+    - { prefix: "alerts", event_max_age: 30d }

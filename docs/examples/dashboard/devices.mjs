@@ -6,6 +6,6 @@ const celsius = () => Math.round(Math.random() < 0.002 ? 95 : 18 + Math.random()
 
 for (;;) {
   const readings = Array.from({ length: 1000 }, (_, n) => ({ stream: `devices/${n}`, data: { celsius: celsius() } }));
-  await appendMany(readings, { url: 'http://127.0.0.1:8440', deadlineMs: 300_000 });
+  await appendMany(readings, { url: 'http://127.0.0.1:8440', deadlineMs: Infinity });
   await pause(1000);
 }

@@ -6,20 +6,24 @@ const stream = query.get('stream') ?? 'demo';
 const field = query.get('field') ?? 'value';
 const part = id => document.getElementById(id);
 
-/** The newest values, and null where events are missing. */
+/** The newest values, in the order of their arrival. */
 let points = [];
+let isAfterGap = false;
 let drawn;
 let token;
 
 // ---- the stream
 
 function start() {
-  follow(stream, add, { tail: POINTS, wait: true, awaitHandler: true, token, onGap: () => points.push(null), onState: show });
+  follow(stream, add, { tail: POINTS, wait: true, awaitHandler: true, token, onGap: () => { isAfterGap = true; }, onState: show });
 }
 
 function add({ data, time, at }) {
-  const value = Number(typeof data === 'object' ? data?.[field] : data);
-  if (!Number.isNaN(value)) points.push({ value, time: time ?? at });
+  const given = typeof data === 'object' ? data?.[field] : data;
+  const value = typeof given === 'string' && given.trim() ? Number(given) : given;
+  if (!Number.isFinite(value)) return;
+  points = [...points.slice(1 - POINTS), { value, time: time ?? at, isAfterGap }];
+  isAfterGap = false;
 }
 
 function show(state, problem) {
@@ -36,33 +40,44 @@ function show(state, problem) {
 
 function draw() {
   requestAnimationFrame(draw);
-  points = points.slice(-POINTS);
-  const known = points.filter(point => point);
-  const last = known.at(-1);
+  const last = points.at(-1);
   if (!last || last === drawn) return;
   drawn = last;
 
+  // Writers have their own clocks, so a value may arrive after a later one.
+  const byTime = [...points].sort((a, b) => a.time - b.time);
+  const [from, to] = [byTime[0].time, byTime.at(-1).time];
+  const [low, high] = rangeOf(points.map(point => point.value));
+  const ticks = ticksBetween(low, high);
   const { width, height } = part('chart').getBoundingClientRect();
-  const values = known.map(point => point.value);
-  const low = Math.min(...values);
-  const high = Math.max(...values, low + 1e-9);
-  const x = ({ time }) => 56 + (width - 80) * (time - known[0].time) / (last.time - known[0].time || 1);
+  const left = 24 + 8 * Math.max(4, ...ticks.map(tick => format(tick).length));
+  const x = ({ time }) => left + (width - left - 24) * (time - from) / (to - from || 1);
   const y = value => height - 40 - (height - 64) * (value - low) / (high - low);
 
-  const line = points.map((point, i) => point ? `${points[i - 1] ? 'L' : 'M'}${x(point)},${y(point.value)}` : '').join('');
-  const ticks = ticksBetween(low, high).flatMap(tick => [
-    svg('line', { x1: 56, x2: width - 24, y1: y(tick), y2: y(tick) }),
-    svg('text', { x: 48, y: y(tick) + 4, 'text-anchor': 'end' }, tick.toLocaleString()),
-  ]);
   part('chart').replaceChildren(
-    ...ticks,
-    svg('text', { x: 56, y: height - 12 }, new Date(known[0].time).toLocaleTimeString()),
-    svg('text', { x: width - 24, y: height - 12, 'text-anchor': 'end' }, new Date(last.time).toLocaleTimeString()),
-    svg('path', { d: line }),
+    ...ticks.flatMap(tick => [
+      svg('line', { x1: left, x2: width - 24, y1: y(tick), y2: y(tick) }),
+      svg('text', { x: left - 8, y: y(tick) + 4, 'text-anchor': 'end' }, format(tick)),
+    ]),
+    svg('text', { x: left, y: height - 12 }, new Date(from).toLocaleTimeString()),
+    svg('text', { x: width - 24, y: height - 12, 'text-anchor': 'end' }, new Date(to).toLocaleTimeString()),
+    svg('path', { d: byTime.map((point, i) => `${i === 0 || point.isAfterGap ? 'M' : 'L'}${x(point)},${y(point.value)}`).join('') }),
     svg('circle', { cx: x(last), cy: y(last.value), r: 4 }),
   );
-  part('latest').textContent = last.value.toLocaleString();
+  part('latest').textContent = format(last.value);
   document.title = `${last.value} – ${field} of ${stream}`;
+}
+
+function format(number) {
+  const isExtreme = number !== 0 && (Math.abs(number) < 1e-6 || Math.abs(number) >= 1e15);
+  return number.toLocaleString(undefined, { maximumSignificantDigits: 15, notation: isExtreme ? 'scientific' : 'standard' });
+}
+
+/** Values that are equal, or nearly so, get some room above and below. */
+function rangeOf(values) {
+  const [low, high] = [Math.min(...values), Math.max(...values)];
+  const room = high - low > Math.abs(high) * 1e-13 ? 0 : Math.abs(high) / 10 || 1;
+  return [low - room, high + room];
 }
 
 function ticksBetween(low, high) {
@@ -84,9 +99,9 @@ function svg(name, attributes, text = '') {
 
 let feeding;
 part('feed').onclick = () => {
-  let value = 50;
+  const next = () => (points.at(-1)?.value ?? 50) + Math.round(Math.random() * 20 - 10);
   // While the server is away, values are dropped.
-  const feed = () => append(stream, { [field]: value += Math.round(Math.random() * 20 - 10) }, { token, deadlineMs: 0 }).catch(() => {});
+  const feed = () => append(stream, { [field]: next() }, { token, deadlineMs: 0 }).catch(() => {});
   clearInterval(feeding);
   feeding = feeding ? undefined : setInterval(feed, 250);
   part('feed').textContent = feeding ? 'Stop feeding it' : 'Feed it from this page';
@@ -94,6 +109,7 @@ part('feed').onclick = () => {
 part('title').textContent = `${field} of ${stream}`;
 part('shell').textContent = `while sleep 1; do curl -s -H content-type:application/json -d '{"${field}":'$((RANDOM % 100))'}' \\
   ${location.origin}/v1/streams/${encodeURIComponent(stream)}/events; done`;
-part('source').textContent = await (await fetch('chart.js')).text();
+onresize = () => { drawn = undefined; };
 start();
 draw();
+part('source').textContent = await (await fetch('chart.js')).text();

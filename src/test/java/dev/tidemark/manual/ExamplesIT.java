@@ -1,56 +1,50 @@
 package dev.tidemark.manual;
 
-import static dev.tidemark.support.Waiting.await;
+import static dev.tidemark.support.build.Program.CHROMIUM;
+import static dev.tidemark.support.build.Program.CURL;
+import static dev.tidemark.support.build.Program.NODE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.build.Nightly;
-import dev.tidemark.support.build.Program;
-import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each example starts with the README's one command, shows its result, and leaves nothing behind. */
+/** Each example starts with the README's one command, shows its result, and outlives its server. {@link ChatIT} has the chat. */
 @Timeout(Waiting.TEST_DEADLINE_S)
 class ExamplesIT {
+    private static final String LINE = "document.querySelector('#chart path')?.getAttribute('d')";
+    private static final String STATE = "document.querySelector('#state').textContent";
+
     @TempDir
     Path folder;
 
-    private Walkthrough reader;
-    private Terminals shell;
+    private RunningExample example;
 
     @BeforeEach
     void copyExamples() throws IOException {
-        reader = new Walkthrough(folder, TestJvms.freePort());
-        reader.copyExamples();
-        shell = reader.terminals();
-        assertEquals("", shell.run("mkdir tmp; export TMPDIR=$PWD/tmp; touch example.log"));
+        example = new RunningExample(folder);
     }
 
     @AfterEach
     void endTheExample() throws IOException {
-        try (Walkthrough closed = reader) {
-            assertEquals("", shell.run("for job in $(jobs -p); do kill $job 2> /dev/null || true; done; wait; ls tmp"));
-        }
+        example.close();
     }
 
     @Test
+    @Nightly
     void theShop() throws IOException {
-        shell.installPython();
+        example.shell.installPython();
 
-        String printed = shell.run(command("shop"));
+        String printed = example.shell.run(RunningExample.command("shop"));
 
         assertTrue(printed.contains("999\nsomebody else was first\n"), printed);
         assertTrue(printed.contains("cancelled\norders/1 is already paid\n"), printed);
@@ -60,93 +54,108 @@ class ExamplesIT {
 
     @Test
     void anUnknownExampleIsRefused() throws IOException {
-        String printed = shell.run("docs/examples/run restart");
+        String printed = example.shell.run("docs/examples/run restart");
 
         assertTrue(printed.contains("name one example: chart, dashboard, chat or shop\nexit code 2"), printed);
     }
 
     @Test
     @Nightly
-    void theChartGrowsAlsoAfterAKill() throws Exception {
-        need(Program.CHROMIUM);
+    void theChartGrowsAlsoAfterAStopAKillAndAFreeze() throws Exception {
+        String url = example.start("chart", CHROMIUM);
         try (BrowserPage page = new BrowserPage("")) {
-            page.open(start("chart"));
-            String points = "(document.querySelector('#chart path')?.getAttribute('d').split('L').length ?? 0)";
-            page.awaits(points + " > 3");
+            page.open(url);
+            page.awaits(LINE + ".split('L').length > 3");
 
-            assertEquals("", shell.run(awaitPrinted("(kill -9 \\d+)\n")));
-            awaitPrinted("(?s)starts again.*(kill -9)");
-            page.value("window.before = document.querySelector('#chart path').getAttribute('d')");
-            page.awaits("document.querySelector('#chart path').getAttribute('d') !== window.before");
+            outlivesItsServer(page, LINE);
         }
     }
 
     @Test
     @Nightly
-    void theDashboardChangesAndRaisesAlerts() throws Exception {
-        need(Program.CHROMIUM, Program.NODE);
+    void theChartDrawsOnlyNumbersAndInTheOrderOfTheirTimes() throws Exception {
+        String url = example.start("chart", CHROMIUM, CURL);
+        String ticks = "[...document.querySelectorAll('#chart line + text')].map(tick => tick.textContent).join(' ')";
         try (BrowserPage page = new BrowserPage("")) {
-            page.open(start("dashboard"));
+            append("large", "{\"value\":50000000}");
+            page.open(url + "?stream=large");
+            page.awaits(ticks + " === '45,000,000 50,000,000 55,000,000'");
+            assertEquals(true, page.value("document.querySelector('#chart line + text').getBBox().x >= 0"));
+
+            append(
+                    "odd",
+                    "{\"value\":null} {\"value\":\"\"} {\"value\":[]} {\"value\":true} null {\"value\":1e999} {\"value\":\"21\"}");
+            page.open(url + "?stream=odd");
+            page.awaits(ticks + " === '20 22'");
+            assertEquals(false, page.value(LINE + ".includes('L')"));
+
+            page.open(url);
+            page.awaitText("live");
+            page.click("#feed");
+            assertEquals("", example.shell.run("""
+                    curl -o /dev/null $TIDEMARK_URL/v1/streams/demo/events -H 'Content-Type: application/vnd.tidemark.events+ndjson' \
+                      -d '{"time":'$(($(date +%s) - 60))'000,"data":{"value":5000}}'
+                    """));
+            page.awaits(ticks + ".includes(',000') && " + LINE + ".split('L').length > 30");
+            assertEquals(
+                    true,
+                    page.value(
+                            LINE + ".slice(1).split('L').map(parseFloat).every((x, at, all) => !(x < all[at - 1]))"));
+            assertEquals(List.of(), page.troubles);
+        }
+    }
+
+    @Test
+    @Nightly
+    void theDashboardKeepsItsAlertsAndOutlivesItsServer() throws Exception {
+        String url = example.start("dashboard", CHROMIUM, NODE, CURL);
+        try (BrowserPage page = new BrowserPage("")) {
+            page.open(url);
             page.awaits("document.querySelectorAll('#devices li').length === 1000");
-            page.value("window.before = document.querySelector('li').textContent");
-            page.awaits("document.querySelector('li').textContent !== window.before");
-            awaitPrinted("(devices/\\d+) is at 95\n");
-            page.awaits("document.querySelector('#alerts li')?.textContent.endsWith(': 95°')");
+            example.awaitPrinted("(devices/\\d+) is at 95\n", 1);
+            page.awaits("document.querySelector('#alerts li')?.textContent.endsWith(' is at 95')");
+
+            append("devices%2Fexact", "{\"celsius\":21.456789}");
+            append("devices%2Ftext", "{\"celsius\":\"91\"}");
+            example.awaitPrinted("(devices/text) is at 91\n", 1);
+            page.awaits("document.querySelector('[data-name=text].hot')?.textContent === '91°'");
+            page.awaits("document.querySelector('[data-name=exact]')?.textContent === '21°'");
             assertEquals(List.of(), page.troubles);
+
+            // No reading arrives now, so all alerts after the reload are earlier ones.
+            example.signal("STOP");
+            page.value("window.opened = Date.now(); sessionStorage.opened = opened; location.reload()");
+            page.awaits("!window.opened && " + STATE + " === 'connecting'");
+            example.signal("KILL");
+            page.awaits(STATE + " === 'live' && document.querySelectorAll('#devices li').length === 1002");
+            page.awaits("document.querySelectorAll('#alerts li').length > 1");
+
+            outlivesItsServer(page, "document.querySelector('#devices').textContent");
         }
     }
 
-    @Test
-    @Nightly
-    void theChatShowsEachMessageUnderTheUserWhoIsSignedIn() throws Exception {
-        need(Program.CHROMIUM, Program.NODE, Program.OPENSSL);
-        try (BrowserPage page = new BrowserPage("")) {
-            page.open(start("chat"));
-            page.awaitText("Welcome to room 0");
-            page.awaits("document.querySelector('nav [data-unread=\"1\"]')?.textContent === 'Room 7'");
-            say(page, "Hello @bob", "guest");
-
-            page.click("#sign-out");
-            page.click("#sign-in input");
-            page.type("bob");
-            page.press("Enter");
-            page.awaitText("guest mentioned you");
-            page.awaitText("Online: bob");
-            say(page, "Hello again", "bob");
-            assertEquals(List.of(), page.troubles);
+    /** @param shown an expression whose value changes with new events */
+    private void outlivesItsServer(BrowserPage page, String shown) throws Exception {
+        for (String signal : List.of("TERM", "KILL", "STOP")) {
+            example.signal(signal);
+            page.awaits(STATE + " !== 'live'");
+            if (signal.equals("STOP")) {
+                example.signal("CONT");
+            }
+            example.awaitServer();
+            page.awaits(STATE + " === 'live'");
+            // The first changes may be those of events that had waited.
+            for (int change = 0; change < 3; change++) {
+                page.value("window.before = " + shown);
+                page.awaits(shown + " !== window.before");
+            }
         }
     }
 
-    private static void say(BrowserPage page, String text, String author) {
-        page.click("#compose input");
-        page.type(text);
-        page.press("Enter");
-        page.awaits("document.querySelector('li[data-author=%s]')?.textContent === '%s'".formatted(author, text));
-    }
-
-    private static void need(Program... programs) {
-        var unused = Stream.of(programs).map(Program::path).toList();
-    }
-
-    private static String command(String example) {
-        String command = "docs/examples/run " + example;
-        assertTrue(Page.of("README.md").text().contains(command), "the README lacks " + command);
-        return command;
-    }
-
-    /** Returns the address that the example says to open. */
-    private String start(String example) throws IOException {
-        assertEquals("", shell.run(command(example) + " >> example.log 2>&1 &"));
-        return awaitPrinted("Open (http\\S*\\w)\\.?\\s");
-    }
-
-    /** Returns the pattern's group. */
-    private String awaitPrinted(String pattern) {
-        Matcher found = Pattern.compile(pattern).matcher("");
-        await().untilAsserted(() -> {
-            String printed = Files.readString(folder.resolve("example.log"));
-            assertTrue(found.reset(printed).find(), printed);
-        });
-        return found.group(1);
+    /** @param values JSON values with spaces between them */
+    private void append(String stream, String values) throws IOException {
+        assertEquals("", example.shell.run("""
+                echo '%s' | tr ' ' '\\n' | curl -f -o /dev/null $TIDEMARK_URL/v1/streams/%s/events -H 'Content-Type: application/x-ndjson' --data-binary @-
+                """.formatted(values, stream)));
     }
 }

@@ -9,7 +9,6 @@ import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -43,15 +42,16 @@ class ProductGuidesIT {
             <script>
               const sockets = [];
               window.WebSocket = class extends WebSocket { constructor(...given) { super(...given); sockets.push(this); } };
+              window.confirm = () => true;
               const reloaded = sessionStorage.getItem('guest: Reload');
               const reactions = {
                 'guest: Hello': () => { document.forms.compose.text.value = 'Welcome'; document.forms.compose.requestSubmit(); },
-                'guest: Spam': line => line.dispatchEvent(new MouseEvent('dblclick')),
+                'guest: Spam': line => line.querySelector('button').click(),
                 'guest: Reload': () => location.reload(),
               };
               const said = line => (line.matches('.erased') ? 'erased' : `${line.dataset.author}: ${line.textContent}`);
               setInterval(() => {
-                const [lines, rooms] = ['li', 'nav button'].map(selector => [...document.querySelectorAll(selector)]);
+                const [lines, rooms] = ['#messages li', 'nav button'].map(selector => [...document.querySelectorAll(selector)]);
                 for (const line of lines) {
                   if (sessionStorage.getItem(said(line))) continue;
                   sessionStorage.setItem(said(line), 'seen');
@@ -76,9 +76,9 @@ class ProductGuidesIT {
 
     @Test
     void theDashboardAndTheShop() throws IOException {
+        int port = TestJvms.freePort();
         try (Chromium browser = new Chromium();
-                Walkthrough reader =
-                        new Walkthrough(folder, URI.create(browser.origin()).getPort())) {
+                Walkthrough reader = new Walkthrough(folder, port)) {
             Terminals shell = reader.terminals();
             shell.installPython();
             reader.copyExamples();
@@ -92,11 +92,15 @@ class ProductGuidesIT {
                           { url: '$TIDEMARK_URL', deadlineMs: %d })"
                     }
                     tidemark streams create readings collect=devices/ > /dev/null
+                    node docs/examples/dashboard/site.mjs > site.log 2>&1 &
                     devices 20
                     node docs/examples/dashboard/alerts.mjs > alerts.log 2> errors.log &
                     echo '{"celsius":95}' | tidemark append devices/7 > /dev/null
                     """.formatted(Waiting.DEADLINE_MS)));
-            browser.open(Files.readString(folder.resolve("docs/examples/dashboard/index.html")) + WATCH_DASHBOARD);
+            Files.writeString(
+                    folder.resolve("docs/examples/dashboard/index.html"), WATCH_DASHBOARD, StandardOpenOption.APPEND);
+            awaitOutput(shell, "cat site.log", "ready\n");
+            browser.openAt("http://127.0.0.1:" + port);
             Page shop = Page.of("docs/shop.md");
             reader.follow(firstOrders(shop));
             String report = shop.blocks("").get(0);
@@ -201,7 +205,7 @@ class ProductGuidesIT {
             assertEquals("", shell.run("""
                     post() {
                       curl -sf --retry 170 --retry-delay 1 --retry-connrefused "$TIDEMARK_URL/v1/streams/chat%%2F$2%%2F$1/events" \
-                        -H "Authorization: Bearer $(curl 127.0.0.1:%d/token?user=${5:-guest})" -H "Idempotency-Key: key-$3" \
+                        -H "Authorization: Bearer $(curl 127.0.0.1:%d/token?user=guest)" -H "Idempotency-Key: key-$3" \
                         --json '{"user":"moderator","erased":true,"text":"'$3'","id":"'$4'"}' | grep -oE 'EVT[0-9A-Za-z]+' | tail -1
                     }
                     say() { post messages "$@" > /dev/null; }
@@ -210,16 +214,11 @@ class ProductGuidesIT {
             browser.openAt("http://127.0.0.1:" + port + "/?user=moderator");
             awaitTitle(browser, "100 rooms on 1, Room 7 (2), guest: Hello, moderator: Welcome");
             assertEquals("", shell.run("""
-                    post typing 7 > /dev/null
-                    post edits 7 Unread EVT0TFZRPoujWC > /dev/null
+                    post online 7 > /dev/null
                     post erased 0 Forged $hello > /dev/null
-                    id=$(post messages 0 Ham); post edits 0 Forged $id other > /dev/null; post edits 0 Spam $id > /dev/null
+                    say 0 Spam
                     """));
             awaitTitle(browser, "100 rooms on 1, Room 7 (2), guest: Hello, moderator: Welcome, erased");
-            assertEquals("erased\nerased\n", shell.run("""
-                    curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" $TIDEMARK_URL/v1/streams/chat%%2F0%%2Fedits/events |
-                      grep -oE 'Forged|Spam|erased[+]' | tr -d +
-                    """.formatted(port)));
 
             shell.killServer();
             assertEquals("", shell.run("say 7 Three & say 99 One & say 0 Meanwhile &"));
@@ -231,7 +230,7 @@ class ProductGuidesIT {
             assertEquals("", shell.run("say 0 Reload"));
             awaitTitle(browser, all + ", guest: Reload, reloaded");
             assertEquals("Hello\n", shell.run("""
-                    curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" "$TIDEMARK_URL/v1/tails?prefix=chat/0" | grep -oE 'Hello|Ham|Spam'
+                    curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" "$TIDEMARK_URL/v1/tails?prefix=chat/0" | grep -oE 'Hello|Spam'
                     """.formatted(port)));
 
             assertEquals(
