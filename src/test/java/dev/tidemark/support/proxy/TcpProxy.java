@@ -11,7 +11,7 @@ public abstract class TcpProxy implements AutoCloseable {
     private final ServerSocket listener;
 
     /** What a thread does until its side of a connection ends. */
-    protected interface Step {
+    public interface Step {
         void run() throws IOException, InterruptedException;
     }
 
