@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PlainRedis;
@@ -40,6 +41,7 @@ class DeletionCrashIT {
     }
 
     @Test
+    @Nightly
     void aDeletionThatWasCutOffIsFinishedAtTheNextStart() throws InterruptedException {
         long seed = Seed.value();
         Random random = new Random(seed);

@@ -10,6 +10,7 @@ import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
@@ -292,6 +293,7 @@ class LifetimesIT {
     }
 
     @Test
+    @Nightly
     void followersOnAnyNodeEndAndTheNextOwnerKnowsTheFinish(@TempDir Path dir) throws Exception {
         try (LocalCluster cluster = LocalCluster.withFailover(dir)) {
             cluster.start();

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.GroupCaller;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The deliveries that count, and what a worker leaves behind. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class FailingJobsIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

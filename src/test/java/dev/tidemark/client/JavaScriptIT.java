@@ -257,9 +257,15 @@ class JavaScriptIT {
     @Test
     @Nightly
     void inChromium() throws Exception {
-        List<String> cases = Stream.of(EVERYWHERE, OF_GROUPS, IN_A_BROWSER)
-                .flatMap(List::stream)
-                .toList();
+        runInChromium(Stream.concat(EVERYWHERE.stream(), OF_GROUPS.stream()).toList());
+    }
+
+    @Test
+    void theCasesOfPagesInChromium() throws Exception {
+        runInChromium(IN_A_BROWSER);
+    }
+
+    private static void runInChromium(List<String> cases) throws Exception {
         try (Dropping lossy = new Dropping(4);
                 Dropping mute = new Dropping(1)) {
             String program = program(SERVER.url() + "/tidemark.js", "page-", cases, lossy, mute);

@@ -11,7 +11,6 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.GroupCaller;
 import dev.tidemark.support.proxy.FrontProxy;
@@ -36,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Consumer groups from the Java client and the command line. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class WorkersIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

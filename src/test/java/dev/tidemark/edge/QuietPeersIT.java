@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.EventStream;
@@ -41,6 +42,7 @@ class QuietPeersIT {
     }
 
     @Test
+    @Nightly
     void idleSubscriptionsStayUpBehindNginx() throws Exception {
         // By default: nginx cuts after 60 s of silence, a heartbeat comes after 15 s, and 5 minutes pass.
         String timeouts = FULL ? "" : "proxy_read_timeout 10s;";

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
@@ -206,6 +207,7 @@ class ProducersIT {
     }
 
     @Test
+    @Nightly
     void repetitionsAreKnownAfterAKillOfTheServer() {
         repetitionsAreKnownAfter(() -> {
             server().kill();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.read.FutureIds;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import io.vertx.core.json.JsonObject;
@@ -246,6 +247,7 @@ class ClockIT {
 
     @ParameterizedTest
     @ValueSource(ints = {5, 7})
+    @Nightly
     void healthNamesFiveOfTheStreamsWhoseIdsAreAhead(int streams) throws IOException {
         clock = Files.writeString(dir.resolve("clock"), "1h");
         start();

@@ -73,6 +73,7 @@ class GuidesIT {
     }
 
     @Test
+    @Nightly
     void theRecipesWithHeaders() throws Exception {
         need(Program.CURL, Program.NODE, Program.OPENSSL);
         Files.createSymbolicLink(

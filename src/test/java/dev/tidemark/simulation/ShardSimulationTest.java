@@ -141,6 +141,7 @@ class ShardSimulationTest {
 
     /** The other JVM takes the seeds in reverse order, and collects its garbage at other times. Seed 3 has three nodes. */
     @Test
+    @Slow
     void aSeedGivesTheSameTraceInAnotherJvm(@TempDir Path work) throws Exception {
         List<Long> seeds =
                 Seed.range(Integer.getInteger("tidemark.traces", 4)).boxed().toList();

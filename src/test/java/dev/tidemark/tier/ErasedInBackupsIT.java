@@ -12,6 +12,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
@@ -189,6 +190,7 @@ class ErasedInBackupsIT {
     }
 
     @Test
+    @Nightly
     void eachMemberOfACollectionInAClusterKeepsItsPositions() throws IOException {
         String backup = dir.resolve("backup").toString();
         try (LocalCluster cluster = LocalCluster.of(dir.resolve("old"), 2)) {

@@ -199,6 +199,7 @@ class ArchiveDiskIT {
     /** The archive fills a disk by itself: nobody takes space away at a chosen moment. */
     @Test
     @FreshJvms // a reused JVM keeps a mapping until its next collection, and so the disk stays busy
+    @Nightly
     void aFullDiskStopsFoldingInTimeAndNothingElseAndHealsAlone() throws IOException {
         MountedDisk disk = disk(200);
         ServerProcess server = start();

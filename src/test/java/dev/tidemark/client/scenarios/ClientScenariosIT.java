@@ -8,7 +8,6 @@ import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
@@ -35,7 +34,6 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The scenarios that every client must pass. All clients run side by side; {@code -Dtidemark.clients=java,python} picks some. */
-@Nightly
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClientScenariosIT {
     private static final String STORED = "\"duplicate\":false";

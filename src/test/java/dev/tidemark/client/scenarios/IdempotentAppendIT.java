@@ -2,6 +2,7 @@ package dev.tidemark.client.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.support.build.Nightly;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A worker that appends with an idempotency key leaves one event, also if it is killed before its acknowledgement. */
 class IdempotentAppendIT {
     @Test
+    @Nightly
     void aKillBetweenTheAppendAndTheAcknowledgementLeavesOneEvent(@TempDir Path folder) throws Exception {
         try (GuardedServer server = new GuardedServer(folder, null)) {
             Path token = Files.writeString(folder.resolve("token"), server.token("worker", "consume: append:", 3_600));

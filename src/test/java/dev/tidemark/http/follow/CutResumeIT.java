@@ -11,6 +11,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
 import dev.tidemark.support.load.Numbers;
@@ -176,6 +177,7 @@ class CutResumeIT {
     @Test
     @Order(1)
     @Timeout(Waiting.TEST_DEADLINE_S)
+    @Nightly
     void cutsAtRandomMomentsLoseNothingAndRepeatNothing() throws Exception {
         System.out.println("seed " + SEED);
         SERVER.api().put("cut", "{\"live_max_events\":2000}");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.Follower;
@@ -105,6 +106,7 @@ class SlowSubscribersIT {
     }
 
     @Test
+    @Nightly
     void whoReadsOneMessageASecondGoesThroughABacklogCompleteAndCostsNothing() throws Exception {
         try (ServerProcess server = ServerProcess.startJvm(dir, ENVIRONMENT, JVM);
                 Crowd crowd = new Crowd(server.url())) {

@@ -10,6 +10,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
@@ -159,6 +160,7 @@ class SentinelsIT {
     }
 
     @Test
+    @Nightly
     void othersThatThisProcessCanNotAskCountOnlyWhileTheListedOneHearsThem() throws Exception {
         start(3, i -> i == 0 ? "user tide on >secret +@all" : "");
         list("?sentinel_user=tide&sentinel_password=secret", 0);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.tidemark.support.OlderMarker;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.tier.backup.CopyScene.Read;
 import java.io.IOException;
@@ -46,6 +47,7 @@ class OlderMarkerIT {
      */
     @ParameterizedTest
     @CsvSource({"0, true", "2, true", "2, false"})
+    @Nightly
     void lostSegmentsAreAGapAndCostNoOthers(int kept, boolean hasNote) throws IOException {
         List<Path> segments = files(scene.tier(), ".seg");
         for (Path segment : segments.subList(kept, segments.size())) {

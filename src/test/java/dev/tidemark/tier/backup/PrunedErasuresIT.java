@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -125,6 +126,7 @@ class PrunedErasuresIT {
     }
 
     @Test
+    @Nightly
     void theRequestsOutlastATakeOverFromABucket() throws IOException {
         List<String> ids;
         try (S3Server s3 = S3Server.start();

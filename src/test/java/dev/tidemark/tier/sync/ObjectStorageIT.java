@@ -133,6 +133,7 @@ class ObjectStorageIT {
     }
 
     @Test
+    @Nightly
     void deletionsAndSizeLimitsWaitForATierThatIsAway() throws Exception {
         Path tier = dir.resolve("tier");
         Map<String, String> environment = new HashMap<>(Map.of(

@@ -67,6 +67,7 @@ class TierStopIT {
     }
 
     @Test
+    @Nightly
     void aStopUploadsSideBySideAndLeavesItsMark() {
         environment.put("TIDEMARK_FOLD_MAX_LAG", "1h");
         bucket.delay = Duration.ofMillis(30);
