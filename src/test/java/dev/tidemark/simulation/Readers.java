@@ -125,7 +125,8 @@ record Readers(World world, Site site) {
                     return got.complete;
                 })
                 .onFailure(failure -> world.check(
-                        !(failure instanceof Problem problem && problem.kind() == Problem.Kind.POSITION_AHEAD),
+                        !(failure instanceof Problem problem && problem.kind() == Problem.Kind.POSITION_AHEAD)
+                                || (stream.events.containsKey(after) && stream.maySilentlyLack(after)),
                         "%s doesn't know its own id",
                         what));
     }
