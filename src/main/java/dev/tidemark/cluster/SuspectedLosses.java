@@ -1,6 +1,8 @@
 package dev.tidemark.cluster;
 
 import dev.tidemark.livelog.ClusterTable.Owner;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -36,6 +38,12 @@ final class SuspectedLosses {
     /** For each shard, the last owner on this node that Redis has forgotten. */
     private final Map<Integer, Owner> forgotten = new TreeMap<>();
 
+    /**
+     * For each shard, the lines whose suspicion this node has seen end. A node that dies can't take its suspicion back,
+     * and its line stays for a while.
+     */
+    private final Map<Integer, List<NodeLine>> outdated = new TreeMap<>();
+
     SuspectedLosses(NodeLiveness liveness, Owners owners) {
         this.liveness = liveness;
         this.owners = owners;
@@ -46,6 +54,7 @@ final class SuspectedLosses {
      * that has reported the gap.
      */
     void update() {
+        Collection<NodeLine> lines = liveness.present().values();
         for (int shard = 0; shard < owners.count(); shard++) {
             Owner owner = owners.of(shard);
             // The first branch ends a suspicion, because the owner is alive and serves the shard. That doesn't apply to
@@ -56,6 +65,7 @@ final class SuspectedLosses {
             if (liveness.hasFreshHeartbeat(owner.node())) {
                 if (owners.isServed(shard) && !owner.equals(forgotten.get(shard))) {
                     suspected.remove(shard);
+                    outdated.put(shard, suspectingBefore(lines, shard, owner.epoch()));
                 }
             } else if (owner.epoch() > 0
                     && !liveness.isNew(owner.node())
@@ -70,6 +80,12 @@ final class SuspectedLosses {
                 }
             }
         }
+    }
+
+    private static List<NodeLine> suspectingBefore(Collection<NodeLine> lines, int shard, long epoch) {
+        return lines.stream()
+                .filter(line -> line.doubts().getOrDefault(shard, epoch) < epoch)
+                .toList();
     }
 
     /**
@@ -90,6 +106,7 @@ final class SuspectedLosses {
     boolean has(int shard) {
         return suspected.containsKey(shard)
                 || liveness.present().values().stream()
-                        .anyMatch(line -> line.doubts().containsKey(shard));
+                        .anyMatch(line -> line.doubts().containsKey(shard)
+                                && !outdated.getOrDefault(shard, List.of()).contains(line));
     }
 }

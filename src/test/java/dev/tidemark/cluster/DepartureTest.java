@@ -60,6 +60,25 @@ class DepartureTest {
     }
 
     @Test
+    void theDoubtOfADeadNodeEndsOnceTheShardIsServed() {
+        start(2);
+        Map<String, String> backup = cluster.redis.lines();
+        cluster.pass(2_000);
+        cluster.nodes.remove(1).kill();
+        cluster.nodes.get(0).failing = 100;
+        cluster.pass(50);
+        cluster.redis.restore(backup);
+        cluster.pass(1_000);
+        cluster.nodes.remove(0).kill();
+        cluster.add();
+        cluster.settle();
+
+        cluster.add();
+        cluster.nodes.get(0).drain(true);
+        assertEquals(List.of(false), doubtsOfStarts(cluster.nodes.get(1)));
+    }
+
+    @Test
     void aNodeThatWasPausedDuringTheStopOfAnotherDoubtsNothing() {
         start(2);
         cluster.nodes.get(0).paused = true;
