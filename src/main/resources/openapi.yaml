@@ -240,7 +240,7 @@ paths:
           schema: {type: boolean, default: false}
         - name: cloudevent
           in: query
-          description: True to store a CloudEvent of binary mode, with its `ce-` headers, as `application/cloudevents+json`.
+          description: True to store a CloudEvent of binary mode, with its `ce-` headers, as `application/cloudevents+json`. Otherwise they become the event's headers.
           schema: {type: boolean, default: false}
         - name: finish
           in: query
@@ -1970,7 +1970,7 @@ components:
               description: True if each event of the range that was acknowledged before the request was given, or lies in a gap. An answer that ends at its `limit` has covered the range up to its cursor.
               type: boolean
             hint:
-              description: A sentence for people, if `from` or `to` is probably not the time that was meant.
+              description: A sentence for people, if the times or the filter can't select what was probably meant.
               type: string
         - type: object
           description: A read with a filter has found nothing for 5 s.
@@ -2026,6 +2026,7 @@ components:
       else: {required: [events, complete, cursor, seam]}
       additionalProperties: false
       properties:
+        hint: {type: string, description: 'A sentence for people, if the filter can match no copy of a collection.'}
         stream: {type: string}
         events:
           type: array
@@ -2163,7 +2164,7 @@ components:
           items: {$ref: '#/components/schemas/Gap'}
         seam: {$ref: '#/components/schemas/Seam'}
         hint:
-          description: A sentence for people, if `from` or `to` is probably not the time that was meant.
+          description: A sentence for people, if the times or the filter can't select what was probably meant.
           type: string
 
     Appended:
@@ -2785,7 +2786,7 @@ components:
           type: [integer, 'null']
           format: int64
         oldest_pending_ms:
-          description: Age of the oldest pending event; 0 if there is none, and null if that isn't known.
+          description: Longest time since a pending event's first delivery; 0 if there is none, and null if that isn't known.
           type: [integer, 'null']
           format: int64
         scheduled:
@@ -3046,6 +3047,10 @@ components:
       additionalProperties: false
       properties:
         status: {$ref: '#/components/schemas/HealthStatus'}
+        causes:
+          description: For a valid token that gets no `checks`, the names of the checks that have this status. Absent if it is `ok`.
+          type: array
+          items: {type: string}
         checks:
           description: Details, for those who may see the metrics. If there are adopted streams, `adopted` tells how they are. `access` is there while tokens, keys or certificates can't be read. A node adds `cluster`.
           type: object

@@ -97,7 +97,7 @@ final class HealthRoutes {
         exchange.json(200, new JsonOut(32).ascii("{\"status\":\"ok\"}"));
     }
 
-    /** Responds with 200, or with 503 if a check fails. Only administrators get the details, because these name streams. */
+    /** Responds with 200, or with 503 if a check fails. Only administrators get the details, because these name streams. Other tokens get the checks' names. */
     void ready(Exchange exchange) {
         report(exchange, health.checks());
     }
@@ -114,6 +114,13 @@ final class HealthRoutes {
         report(exchange, checks);
     }
 
+    private static List<String> namesOf(List<Check> checks, Status status) {
+        return checks.stream()
+                .filter(check -> check.status() == status)
+                .map(Check::name)
+                .toList();
+    }
+
     private static void report(Exchange exchange, List<Check> all) {
         Status worst = Status.OK;
         JsonObject checks = new JsonObject();
@@ -126,6 +133,8 @@ final class HealthRoutes {
         JsonObject response = JsonObject.of("status", worst.text());
         if (exchange.caller().isAdmin()) {
             response.put("checks", checks);
+        } else if (worst != Status.OK && exchange.caller().isKnown()) {
+            response.put("causes", namesOf(all, worst));
         }
         exchange.json(worst == Status.FAILING ? 503 : 200, new JsonOut(512).value(response));
     }

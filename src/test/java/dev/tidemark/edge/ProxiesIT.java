@@ -211,16 +211,17 @@ class ProxiesIT {
                 BrowserPage page = new BrowserPage("sessionStorage.setItem('tidemark.token', '" + token + "')")) {
             page.open(nginx.url() + "/tm/");
             page.awaitText("pages");
+            page.open(nginx.url() + "/tm/#stream=pages/audit");
+            page.awaitText("a proxy must pass the path on");
             page.value("""
-                    Promise.all([import('./tidemark.js'), import('./console/api.js')]).then(([{ append, follow }, api]) => {
-                      const token = api.token();
+                    import('./tidemark.js').then(({ append, follow }) => {
+                      const token = sessionStorage.getItem('tidemark.token');
                       globalThis.said = [];
-                      api.json(api.streamPath('pages/audit')).catch(failure => said.push(failure.message));
                       append('pages/', 2, { token }).catch(failure => said.push(failure.message));
                       follow('a/../pages', () => {}, { token, onState: (state, problem) => said.push(problem?.detail) });
                     }) && 0""");
             page.awaits(
-                    "globalThis.said?.length === 3 && said.every(text => text.includes('a proxy must pass the path on'))");
+                    "globalThis.said?.length === 2 && said.every(text => text.includes('a proxy must pass the path on'))");
         }
     }
 
