@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.stream.Stream;
@@ -35,6 +36,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
     private List<Integer> missingMembers = List.of();
     private @Nullable String stoppedAt;
     private long incomparable;
+    private @Nullable String hint;
     private boolean ended;
     private @Nullable TidemarkException failure;
 
@@ -95,6 +97,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
         cursor = fields.text("cursor", cursor == null ? "" : cursor);
         missingMembers = fields.integers("missing_members");
         incomparable = incomparableIn(fields);
+        hint = fields.text("hint");
         stoppedAt = fields.text("next");
         // Only a tail with a filter lists its gaps here.
         fields.objects("gaps").forEach(gap -> range.gap(Gap.of(gap)));
@@ -142,6 +145,11 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
      */
     public long incomparable() {
         return incomparable;
+    }
+
+    /** The server's advice about the times or the filter, once the range has ended. */
+    public Optional<String> hint() {
+        return Optional.ofNullable(hint);
     }
 
     static long incomparableIn(JsonFields response) {

@@ -27,6 +27,7 @@ import dev.tidemark.read.Seam;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.VertxBuffers;
+import dev.tidemark.search.CopyPaths;
 import dev.tidemark.search.FoundTail;
 import dev.tidemark.search.Search;
 import io.netty.buffer.Unpooled;
@@ -82,7 +83,9 @@ final class ReadRoutes {
         } else {
             Search search = Searcher.search(exchange, reads, name, filter);
             exchange.on(
-                    search.tail(n, view, limits.pageBytesMax()),
+                    search.tail(n, view, limits.pageBytesMax())
+                            .compose(
+                                    found -> CopyPaths.hint(reads, name, filter).map(found::with)),
                     found -> tail(exchange, reads, found.tail(), found, lines, control));
         }
     }

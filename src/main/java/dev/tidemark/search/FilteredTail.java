@@ -64,7 +64,7 @@ final class FilteredTail {
     Future<FoundTail> read() {
         return search.reads().tail(search.name(), 0, view, bytesMax).compose(end -> {
             if (n == 0) {
-                return Future.succeededFuture(new FoundTail(end, List.of(), null, 0, 0, older));
+                return Future.succeededFuture(new FoundTail(end, List.of(), null, 0, 0, older, null));
             }
             complete = end.complete();
             Cursor settled = new Cursor(end.cursor().generation(), end.cursor().position());
@@ -193,7 +193,8 @@ final class FilteredTail {
                 complete ? next : null,
                 searchedEvents,
                 incomparable,
-                older);
+                older,
+                null);
     }
 
     /**

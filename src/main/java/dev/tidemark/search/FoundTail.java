@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     nothing was unreachable
  * @param searchedEvents number of events that were searched
  * @param incomparable see {@link dev.tidemark.event.filter.Skipped}
+ * @param hint see {@link CopyPaths#hint}
  */
 public record FoundTail(
         TailAnswer tail,
@@ -23,7 +24,12 @@ public record FoundTail(
         @Nullable Cursor next,
         long searchedEvents,
         long incomparable,
-        OlderMatches older) {
+        OlderMatches older,
+        @Nullable String hint) {
+
+    public FoundTail with(@Nullable String otherHint) {
+        return new FoundTail(tail, gaps, next, searchedEvents, incomparable, older, otherHint);
+    }
 
     /** The same result for a subscriber, which reads the events again. */
     public FoundTail withoutEvents() {
@@ -33,6 +39,7 @@ public record FoundTail(
                 next,
                 searchedEvents,
                 incomparable,
-                older);
+                older,
+                hint);
     }
 }

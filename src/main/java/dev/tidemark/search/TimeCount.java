@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.Backfill;
 import dev.tidemark.read.FutureIds;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
@@ -79,6 +80,12 @@ public final class TimeCount {
                     .compose(hiddenMs -> {
                         if (hiddenMs != Long.MAX_VALUE && buckets.fromMs() <= nowMs) {
                             buckets.markIncomplete(Position.before(hiddenMs), Position.before(nowMs));
+                        }
+                        return Backfill.spoils(reads, name, seam, fromMs, toMs);
+                    })
+                    .compose(isSpoiled -> {
+                        if (isSpoiled) {
+                            buckets.markIncomplete(Position.before(buckets.fromMs()), Position.before(buckets.toMs()));
                         }
                         return fromMs == null ? count.checkLossesBefore().compose(v -> count.count()) : count.count();
                     });

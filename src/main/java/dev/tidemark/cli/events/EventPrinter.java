@@ -83,6 +83,7 @@ final class EventPrinter {
             terminal.clearProgress();
             terminal.flush();
             noteIncomparable(range.incomparable());
+            range.hint().ifPresent(this::note);
         }
         explainNoMatch();
         checkNoGap();

@@ -12,6 +12,7 @@ import dev.tidemark.client.View;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 
 /** Finds the newest events that match, however far back they lie. Continues where the server's tail has stopped. */
 record NewestMatches(String stream, int n, View view, String filter) {
@@ -29,6 +30,18 @@ record NewestMatches(String stream, int n, View view, String filter) {
         responded.run();
         String next = newest.tail().next();
         return next == null ? newest : withOlder(client, newest, next);
+    }
+
+    /** The server's advice about the filter, from a read that begins at the stream's end. */
+    Optional<String> hint(TidemarkClient client, Tail found) {
+        try (EventReader end = client.read(
+                stream, ReadRange.all().filter(filter).after(found.cursor()).limit(1))) {
+            end.forEachRemaining(ignored -> {});
+            return end.hint();
+        } catch (TidemarkException e) {
+            // The search has succeeded, and only the advice is missing.
+            return Optional.empty();
+        }
     }
 
     private Matches withOlder(TidemarkClient client, Matches first, String before) {

@@ -189,6 +189,9 @@ public final class TailCommand implements Runnable {
         }
         Matches found = server.ask(client -> search.find(client, () -> {}));
         printer.print(found);
+        if (found.tail().events().isEmpty()) {
+            server.ask(client -> search.hint(client, found.tail())).ifPresent(printer::note);
+        }
         if (!found.tail().complete()) {
             throw CommandFailure.refused(printer.incomplete(found.tail()));
         }

@@ -1,6 +1,9 @@
 package dev.tidemark.event.filter;
 
 import dev.tidemark.event.id.Problem;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.stream.Stream;
 
 /** A condition on an event's payload and headers. A filter never fails on an event. Immutable. */
 public final class Filter {
@@ -42,6 +45,11 @@ public final class Filter {
     /** True if the filter has {@code header()}. */
     public boolean usesHeaders() {
         return usesHeaders;
+    }
+
+    /** The names with which the filter's paths begin, such as {@code a} for {@code @.a.b}. */
+    public Stream<String> firstNames() {
+        return Arrays.stream(paths.byName).map(step -> new String(step.name, StandardCharsets.UTF_8));
     }
 
     /** The refusal of {@code header()} on a collection, where it would never find anything. */

@@ -15,6 +15,7 @@ import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.Searcher;
+import dev.tidemark.read.Backfill;
 import dev.tidemark.read.DeletedEnds;
 import dev.tidemark.read.FutureIds;
 import dev.tidemark.read.ReadPage;
@@ -22,6 +23,7 @@ import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Reads.Scan;
 import dev.tidemark.read.Seam;
+import dev.tidemark.search.CopyPaths;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -104,7 +106,11 @@ public final class RangeResponse {
         lastLineNs = exchange.nowNs();
         Future<Scan> started = filter == null
                 ? reads.scan(name, request)
-                : Searcher.search(exchange, reads, name, filter).scan(request);
+                : Searcher.search(exchange, reads, name, filter)
+                        .scan(request)
+                        .compose(scan -> CopyPaths.hint(reads, name, filter)
+                                .onSuccess(found -> hint = found)
+                                .map(scan));
         exchange.on(started.recover(failure -> Future.failedFuture(explained(failure))), scan -> {
             if (exchange.isHead()) {
                 var unused = exchange.begin(form, -1);
@@ -316,7 +322,7 @@ public final class RangeResponse {
 
     private void finish(boolean bounded) {
         Cursor reached = Objects.requireNonNull(cursor, "no page was taken");
-        if (lines && control && bounded && request.toMs() != null) {
+        if (lines && control && bounded && (request.fromMs() != null || request.toMs() != null)) {
             // The lines lie in the shared buffer, which can't wait for the seam.
             JsonOut piece = out;
             out = new JsonOut(piece.length() + FRAME_BYTES).raw(piece.array(), 0, piece.length());
@@ -338,20 +344,24 @@ public final class RangeResponse {
         }
     }
 
-    /** Reads the seam, and marks the response as incomplete if ids that are ahead of the clock may hide events from it. */
+    /** Reads the seam, and marks the response as incomplete if its times can't select the right events. */
     private Future<Seam> seamAtEnd() {
         long nowMs = exchange.wallMs();
         Long fromMs = request.fromMs();
         Long toMs = fromMs != null && fromMs > nowMs ? null : request.toMs();
         return reads.seam(name)
                 .compose(seam -> FutureIds.hideFromMs(reads, name, seam, toMs, nowMs)
-                        .map(hiddenMs -> {
-                            if (hiddenMs != Long.MAX_VALUE) {
-                                complete = false;
-                                hint = FutureIds.HINT;
-                            }
-                            return seam;
-                        }));
+                        .onSuccess(hiddenMs -> markIncomplete(hiddenMs != Long.MAX_VALUE, FutureIds.HINT))
+                        .compose(checked -> Backfill.spoils(reads, name, seam, fromMs, toMs))
+                        .onSuccess(isSpoiled -> markIncomplete(isSpoiled, Backfill.HINT))
+                        .map(seam));
+    }
+
+    private void markIncomplete(boolean applies, String why) {
+        if (applies) {
+            complete = false;
+            hint = why;
+        }
     }
 
     private void endLines(Cursor reached, @Nullable Seam seam) {

@@ -35,5 +35,8 @@ public final class SearchJson {
     public static void tail(FoundTail found, JsonOut out) {
         stop(found, out);
         out.gaps(found.tail().cursor().generation(), found.gaps());
+        if (found.hint() != null) {
+            out.ascii(",\"hint\":").string(found.hint());
+        }
     }
 }

@@ -1,0 +1,84 @@
+package dev.tidemark.read;
+
+import dev.tidemark.event.CopyHead;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the ranges by time that a collection can't answer. A copy's id has the time of the copy. So the <i>backfill</i>,
+ * the events that are older than the collection's first copy, lies under other times than in its sources. Stateless.
+ */
+public final class Backfill {
+    public static final String HINT = "this range reaches into the collection's backfill, whose copies have the time"
+            + " of the copy; read the sources, or read all with a filter on @.at";
+
+    /** A copy may be this late without being part of a backfill. */
+    private static final long LAG_MS_MAX = 2_000;
+
+    /** New events may come between those of a backfill, so one copy after a bound proves nothing. */
+    private static final int PROBE_EVENTS = 100;
+
+    private static final long PROBE_BYTES = 256 << 10;
+
+    private Backfill() {}
+
+    /** True if a range may lack events of its time, or have older ones. Reads nothing unless the stream is a collection. */
+    public static Future<Boolean> spoils(
+            Reads reads, StreamName name, Seam seam, @Nullable Long fromMs, @Nullable Long toMs) {
+        if ((fromMs == null && toMs == null) || reads.collected(name, 0) == null) {
+            return Future.succeededFuture(false);
+        }
+        long firstMs = seam.earliest().ms();
+        Future<Boolean> mayLack = follows(
+                reads,
+                name,
+                toMs,
+                (atMs, copiedMs, endMs) -> atMs < firstMs && (atMs < endMs || copiedMs - atMs > LAG_MS_MAX));
+        return mayLack.compose(lacks -> lacks
+                ? mayLack
+                : follows(
+                        reads,
+                        name,
+                        fromMs,
+                        (atMs, copiedMs, startMs) ->
+                                atMs < Math.min(firstMs, startMs) && copiedMs - atMs > LAG_MS_MAX));
+    }
+
+    private interface CopyTest {
+        boolean applies(long atMs, long copiedMs, long boundMs);
+    }
+
+    /** True if one of the first copies from a time on passes a test. */
+    private static Future<Boolean> follows(Reads reads, StreamName name, @Nullable Long boundMs, CopyTest test) {
+        if (boundMs == null) {
+            return Future.succeededFuture(false);
+        }
+        return reads.scan(name, new PositionRange(Position.before(boundMs), Position.MAX, PROBE_EVENTS, false))
+                .compose(Backfill::firstEvents)
+                .map(page -> page.events().stream().anyMatch(slice -> hasCopy(slice, boundMs, test)));
+    }
+
+    private static Future<ReadPage> firstEvents(Reads.Scan scan) {
+        return scan.next(PROBE_EVENTS, PROBE_BYTES)
+                .compose(page ->
+                        page.events().isEmpty() && !page.end() ? firstEvents(scan) : Future.succeededFuture(page));
+    }
+
+    private static boolean hasCopy(Slice slice, long boundMs, CopyTest test) {
+        Chunk chunk = slice.chunk();
+        for (int i = slice.from(); i < slice.to(); i++) {
+            Cursor source = CopyHead.cursorOf(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
+            if (source != null
+                    && source.position().hasTime()
+                    && test.applies(source.position().ms(), chunk.ms(i), boundMs)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}
