@@ -274,10 +274,14 @@ public final class HttpEdge extends VerticleBase {
         }
         exchange.guard(() -> {
             exchange.target = RequestTarget.parse(request.uri());
+            // The admission comes first, because it adds the headers without which a page can't read a refusal.
+            if (!admission.admits(exchange)) {
+                return;
+            }
             if (stopping && forwarder == null && !Routes.isServedWhileStopping(exchange)) {
                 exchange.refuseAndClose(ProblemJson.of(
                         Problem.unavailable(Problem.Stored.NO, "the server is stopping; nothing was stored")));
-            } else if (admission.admits(exchange) && !isForwarded(exchange)) {
+            } else if (!isForwarded(exchange)) {
                 routes.handle(exchange);
             }
         });

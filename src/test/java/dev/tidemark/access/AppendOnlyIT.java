@@ -57,8 +57,8 @@ class AppendOnlyIT {
             group_put group_delete group_take group_ack group_release group_leave group_postpone group_extend group_reject group_retry group_move
             group_pending group_subscribe clusterStatus drainNode undoDrain metrics""");
     /** The operations that concern many streams or none, and must show nothing of the stream. */
-    private static final Set<String> BLIND =
-            words("showCaller streams tails tailsOf subscribeMany followMany all_groups live ready settled openapi asyncapi home");
+    private static final Set<String> BLIND = words(
+            "showCaller streams tails tailsOf subscribeMany followMany all_groups live ready settled openapi asyncapi home");
 
     private static final Set<String> STORING = words("append append_many");
 

@@ -34,11 +34,13 @@ import org.junit.jupiter.api.Test;
 
 /** Following over WebSocket and as an event stream. */
 class FollowIT {
+    private static final String PAGE = "https://page.example";
+
     private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(
                     EdgeFixture.SMALL,
                     new HttpOptions.Timeouts(2_000, 700, 500, 15_000, 20_000, 20_000, 1_000, 0, 20_000),
                     List.of(),
-                    List.of(),
+                    List.of(PAGE),
                     64 << 10))
             .paused();
 
@@ -594,8 +596,11 @@ class FollowIT {
         RawClient.Answer events = waiting.get(1).answer();
         assertEquals(200, events.status(), "a browser never comes again after anything else");
         assertTrue(Pattern.matches("(?s).*event: error\ndata: .*\nretry: [0-9]+\n\n", events.text()), events.text());
-        waiting.get(2).send(EdgeFixture.head("POST /v1/streams/s/events", "Content-Length: 1") + "1");
-        assertEquals(503, waiting.get(2).answer().status());
+        waiting.get(2)
+                .send(EdgeFixture.head("POST /v1/streams/s/events", "Origin: " + PAGE, "Content-Length: 1") + "1");
+        RawClient.Answer refusal = waiting.get(2).answer();
+        assertEquals(503, refusal.status());
+        assertEquals(PAGE, refusal.header("access-control-allow-origin"));
         waiting.get(3).send(EdgeFixture.head("GET /health/live"));
         assertEquals(200, waiting.get(3).answer().status());
         waiting.get(4).send(EdgeFixture.head("GET /v1/streams/s/subscribe", "Origin: http://evil.example"));

@@ -203,8 +203,6 @@ class ChatIT {
         awaitLines("kim: TERM", "kim: KILL", "kim: STOP");
         post("kim", 42, "@lou");
         awaitMentions("kim mentioned you in Room 42");
-        // A server that is still starting refuses requests without the headers for other origins.
-        page.troubles.removeIf(trouble -> trouble.contains("blocked by CORS policy"));
     }
 
     private static void open(String user, int room) {

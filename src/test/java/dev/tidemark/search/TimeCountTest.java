@@ -131,7 +131,7 @@ class TimeCountTest implements Search.Client {
         Reads reads = (Reads) Proxy.newProxyInstance(
                 Reads.class.getClassLoader(),
                 new Class<?>[] {Reads.class},
-                (proxy, method, arguments) -> answer(arguments));
+                (proxy, method, arguments) -> method.getName().equals("collected") ? null : answer(arguments));
         return TimeCount.of(
                 reads,
                 new StreamName("counted"),
