@@ -11,7 +11,6 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
 import dev.tidemark.support.load.Numbers;
@@ -177,7 +176,6 @@ class CutResumeIT {
     @Test
     @Order(1)
     @Timeout(Waiting.TEST_DEADLINE_S)
-    @Nightly
     void cutsAtRandomMomentsLoseNothingAndRepeatNothing() throws Exception {
         System.out.println("seed " + SEED);
         SERVER.api().put("cut", "{\"live_max_events\":2000}");
