@@ -198,7 +198,9 @@ class AccessIT {
         assertEquals(1, listed.size());
         // Without a redis-server on the machine, the status is a warning.
         JsonObject ready = new JsonObject(call("GET", "/health/ready", reader).body());
-        assertEquals(Set.of("status"), ready.fieldNames());
+        boolean isOk = ready.getString("status").equals("ok");
+        assertEquals(isOk ? Set.of("status") : Set.of("status", "causes"), ready.fieldNames());
+        assertTrue(isOk || ready.getJsonArray("causes").encode().matches("\\[(\"[a-z_]+\",?)+]"), ready::encode);
     }
 
     @Test
