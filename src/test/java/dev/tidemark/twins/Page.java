@@ -240,8 +240,11 @@ final class Page extends Follower implements AutoCloseable {
     }
 
     private void eventSource(String target, BiConsumer<String, String> receiver) throws IOException {
-        String[] resume = position == null ? new String[0] : new String[] {"Last-Event-ID", position};
-        int status = eventStream("GET", target, "", receiver, resume);
+        // A browser sends this Cache-Control with each request of an EventSource.
+        String[] headers = position == null
+                ? new String[] {"Cache-Control", "no-cache"}
+                : new String[] {"Cache-Control", "no-cache", "Last-Event-ID", position};
+        int status = eventStream("GET", target, "", receiver, headers);
         if (status != 200) {
             end("status " + status);
         }
