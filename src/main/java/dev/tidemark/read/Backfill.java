@@ -10,8 +10,8 @@ import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the ranges by time that a collection can't answer. A copy's id has the time of the copy. So the <i>backfill</i>,
- * the events that are older than the collection's first copy, lies under other times than in its sources. Stateless.
+ * Finds the ranges by time that select the wrong events in a collection. A copy's id has the time of the copy. So the
+ * <i>backfill</i>, the events that are older than the first copy, has other times than in its sources. Stateless.
  */
 public final class Backfill {
     public static final String HINT = "this range reaches into the collection's backfill, whose copies have the time"
