@@ -7,6 +7,8 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,10 +22,12 @@ public final class Backfill {
     /** A copy may be this late without being part of a backfill. */
     private static final long LAG_MS_MAX = 2_000;
 
-    /** New events may come between those of a backfill, so one copy after a bound proves nothing. */
-    private static final int PROBE_EVENTS = 100;
+    /** Sources take turns, so new events come between those of a backfill. A probe reads the copies of this time. */
+    private static final long PROBE_MS = 1_000;
 
-    private static final long PROBE_BYTES = 256 << 10;
+    private static final int PROBE_PAGES_MAX = 32;
+    private static final int PAGE_EVENTS = 500;
+    private static final long PAGE_BYTES = 256 << 10;
 
     private Backfill() {}
 
@@ -58,15 +62,26 @@ public final class Backfill {
         if (boundMs == null) {
             return Future.succeededFuture(false);
         }
-        return reads.scan(name, new PositionRange(Position.before(boundMs), Position.MAX, PROBE_EVENTS, false))
-                .compose(Backfill::firstEvents)
-                .map(page -> page.events().stream().anyMatch(slice -> hasCopy(slice, boundMs, test)));
+        return reads.scan(name, new PositionRange(Position.before(boundMs), Position.MAX, Long.MAX_VALUE, false))
+                .compose(scan -> probe(scan, slice -> hasCopy(slice, boundMs, test), Long.MAX_VALUE, PROBE_PAGES_MAX));
     }
 
-    private static Future<ReadPage> firstEvents(Reads.Scan scan) {
-        return scan.next(PROBE_EVENTS, PROBE_BYTES)
-                .compose(page ->
-                        page.events().isEmpty() && !page.end() ? firstEvents(scan) : Future.succeededFuture(page));
+    /** @param endMs the time of the last copies to test; {@link Long#MAX_VALUE} until the first copy is known */
+    private static Future<Boolean> probe(Reads.Scan scan, Predicate<Slice> test, long endMs, int pagesLeft) {
+        return scan.next(PAGE_EVENTS, PAGE_BYTES).compose(page -> {
+            List<Slice> copies = page.events();
+            boolean isFound = copies.stream().anyMatch(test);
+            if (isFound || page.end() || pagesLeft == 1) {
+                return Future.succeededFuture(isFound);
+            }
+            if (copies.isEmpty()) {
+                return probe(scan, test, endMs, pagesLeft);
+            }
+            long lastMs = Math.min(endMs, copies.get(0).first().ms() + PROBE_MS);
+            return copies.get(copies.size() - 1).last().ms() > lastMs
+                    ? Future.succeededFuture(false)
+                    : probe(scan, test, lastMs, pagesLeft - 1);
+        });
     }
 
     private static boolean hasCopy(Slice slice, long boundMs, CopyTest test) {

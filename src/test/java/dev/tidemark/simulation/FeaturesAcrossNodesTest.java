@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -22,6 +23,7 @@ import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.ingest.Sender;
 import dev.tidemark.ingest.body.FramedPart;
+import dev.tidemark.read.Backfill;
 import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
@@ -167,6 +169,32 @@ class FeaturesAcrossNodesTest {
             assertTrue(read.isComplete);
             assertEquals(9_000, read.events.size());
         });
+    }
+
+    @Test
+    void aRangeByTimeFindsOldCopiesBehindManyNewOnesOfAnotherMember() throws Exception {
+        NodeScene.play(scene -> {
+            put(scene, NAME, COLLECTION);
+            long newMs = append(scene, sourcesAt(scene, 1).get(0), "1\n".repeat(3_000))
+                    .ms();
+            assertFalse(isSpoiled(scene, newMs - 30_000));
+
+            String old = "{\"id\":\"" + EventId.of(new Position(newMs - 60_000, 0)) + "\",\"data\":1}";
+            StreamName source = sourcesAt(scene, 2).get(0);
+            put(scene, source, Map.of());
+            var request = scene.shards()
+                    .appending(source.value(), "application/vnd.tidemark.events+ndjson", old, ProducerHeaders.NONE);
+            scene.await(scene.site().send(source, "import", request));
+            assertTrue(isSpoiled(scene, newMs - 30_000));
+        });
+    }
+
+    private static boolean isSpoiled(NodeScene scene, long toMs) {
+        assertTrue(scene.await(tail(node(scene, 0))).complete());
+        return scene.await(node(scene, 0)
+                .send(backend -> backend.reads()
+                        .seam(NAME)
+                        .compose(seam -> Backfill.spoils(backend.reads(), NAME, seam, null, toMs))));
     }
 
     @Test
