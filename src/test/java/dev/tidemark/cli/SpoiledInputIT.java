@@ -134,6 +134,22 @@ class SpoiledInputIT {
     @Nested
     class Lines {
         @ParameterizedTest
+        @ValueSource(strings = {"one\rtwo\r", "one\rtwo"})
+        void aFileWhoseLinesEndAtCrIsRefused(String text) throws IOException {
+            Path file = Files.writeString(folder.resolve("lines"), text);
+            assertSays(
+                    "convert them with tr",
+                    run(1, "", "append S --text " + file).err());
+            assertEquals(404, SERVER.api().get(Api.stream(stream)).status());
+
+            run(0, "", "append S --text --bad-lines text " + file);
+            run(0, "", "append S --text " + Files.writeString(file, "1%\r2%\n3%\r4%"));
+            assertEquals(
+                    List.of("one\rtwo", "1%\r2%", "3%\r4%"),
+                    events().stream().map(event -> event.getString("text")).toList());
+        }
+
+        @ParameterizedTest
         @CsvSource({"1,''", "1,' --text'", "1,' --bad-lines text'", "0,' --bad-lines skip'"})
         void aPipeGoesOnAfterALineThatIsTooLargeAndFails(int exitCode, String options) {
             Run run = run(exitCode, "1\n\"" + "x".repeat(1 << 20) + "\"\n3\n", "append S" + options);

@@ -225,6 +225,9 @@ public final class AppendRun {
     public void send(LineReader input, LineStep step, Supplier<String> share) throws IOException {
         try {
             for (byte[] line = TextInput.next(input); line != null; line = TextInput.next(input)) {
+                if (!input.hasLineFeed() && rules.refusesAsOnlyLine(line)) {
+                    throw ended(CommandFailure.refused(InputAdvice.ONE_LINE + "; --bad-lines text stores it as it is"));
+                }
                 byte[] sent = stepped(step, input.number(), line);
                 if (sent == null) {
                     gap.skipped(line);

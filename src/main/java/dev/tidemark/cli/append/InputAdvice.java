@@ -31,6 +31,9 @@ final class InputAdvice {
             + " element of an array and of each other value, and --whole one event of all";
     private static final String ARRAY = "--split makes an event of each element of an array";
 
+    static final String ONE_LINE =
+            "the input is one line, because a line ends only at LF; if its lines end at CR, convert them with tr '\\r' '\\n'";
+
     static final String NO_ENVELOPES =
             "for lines of plain JSON, use 'tidemark append' without --envelopes, or 'tidemark import --by-time --time-field NAME'";
 
@@ -100,9 +103,7 @@ final class InputAdvice {
             note("format", "each array was stored as one event; " + ARRAY);
         }
         if (lines == 1 && rules.allText() && ByteScan.hasLineBreak(head, 0, headLength - 1)) {
-            note(
-                    "format",
-                    "the input is one line, because a line ends only at LF; if its lines end at CR, convert them with tr '\\r' '\\n'");
+            note("format", ONE_LINE);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.cli.append;
 
+import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.json.JsonScanner;
 
 /**
@@ -20,6 +21,11 @@ public record LineRules(String type, boolean allText, BadLines badLines, boolean
     /** True if the line makes no event: it has only JSON's white space. */
     boolean isLeftOut(byte[] line) {
         return !allText && new JsonScanner(line).space(0, line.length) == line.length;
+    }
+
+    /** True if all of an input without LF may be many lines that end at CR. It may also be one line with a progress bar. */
+    boolean refusesAsOnlyLine(byte[] line) {
+        return allText && badLines != BadLines.text && ByteScan.hasLineBreak(line, 0, line.length);
     }
 
     /** True if the line can't be stored as it is. Under {@link BadLines#fail} only the server decides, because its error names the position. */

@@ -17,6 +17,7 @@ public final class LineReader {
     private int to;
     private int scanned;
     private boolean ended;
+    private boolean hasLineFeed;
     private long number;
     private long bytesRead;
 
@@ -51,7 +52,13 @@ public final class LineReader {
         }
         scanned = from;
         number++;
+        hasLineFeed |= lineFeed >= 0;
         return line;
+    }
+
+    /** True if a line that {@link #next} has returned ended at LF. */
+    public boolean hasLineFeed() {
+        return hasLineFeed;
     }
 
     /** Number of the line that {@link #next} returned last, from 1. */
