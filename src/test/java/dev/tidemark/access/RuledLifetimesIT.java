@@ -73,15 +73,18 @@ class RuledLifetimesIT {
 
     @ParameterizedTest
     @CsvSource({
-        "audit-, 3600, writer, false",
-        "aged-, 3600, writer, false",
-        "audit-, 315360000, writer, true",
-        "audit-, 3600, manager, true",
-        "sized-, 3600, writer, true",
-        "other-, 3600, writer, true"
+        "audit-, 3600, writer, false, false",
+        "aged-, 3600, writer, false, false",
+        "audit-, 315360000, writer, true, false",
+        "audit-, 3600, manager, true, true",
+        "sized-, 3600, writer, true, true",
+        "other-, 3600, writer, true, true"
     })
-    void onEachWayToCreateAStream(String prefix, long seconds, String token, boolean isAllowed) throws Exception {
+    void onEachWayToCreateAStream(String prefix, long seconds, String token, boolean allowsIdleTime, boolean allowsEnd)
+            throws Exception {
         for (String way : new String[] {"append", "many", "Stream-TTL", "Stream-Expires-At"}) {
+            // However late a fixed end is, the last events before it are young.
+            boolean isAllowed = way.equals("Stream-Expires-At") ? allowsEnd : allowsIdleTime;
             String name = prefix + ++streams;
             HttpResponse<String> response = create(way, name, seconds, token);
             assertEquals(isAllowed, response.statusCode() / 100 == 2, way + ": " + response.body());

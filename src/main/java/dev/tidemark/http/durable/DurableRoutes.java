@@ -134,8 +134,8 @@ public final class DurableRoutes {
         }
         DurableWrites.Lifetime lifetime = DurableHeaders.lifetime(
                 exchange.onlyHeader(DurableHeaders.TTL), exchange.onlyHeader(DurableHeaders.EXPIRES_AT));
-        long untilEndMs = lifetime.atMs() == Units.NONE ? Units.NONE : lifetime.atMs() - exchange.wallMs();
-        LifetimeRight.of(exchange, Math.min(lifetime.unusedMs(), untilEndMs)).accept(name);
+        LifetimeRight.of(exchange, lifetime.atMs() == Units.NONE ? lifetime.unusedMs() : 0)
+                .accept(name);
         boolean byManager = exchange.caller().mayManage(name);
         withBody(
                 exchange,

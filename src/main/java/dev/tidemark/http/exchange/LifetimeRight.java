@@ -25,7 +25,10 @@ public final class LifetimeRight {
         return of(exchange, lifetimes.get(Setting.EXPIRE_AFTER) instanceof Long ms ? ms : Units.NONE);
     }
 
-    /** @param lifetimeMs the time until the stream would expire; {@link Units#NONE} if it wouldn't */
+    /**
+     * @param lifetimeMs the least time that the stream would outlive an append: 0 with a fixed end, and {@link
+     *     Units#NONE} if it wouldn't expire
+     */
     public static Consumer<StreamName> of(Exchange exchange, long lifetimeMs) {
         if (lifetimeMs == Units.NONE) {
             return stream -> {};
@@ -37,7 +40,7 @@ public final class LifetimeRight {
             if (lifetimeMs < keptMs && onlyWrites.test(stream)) {
                 throw new Problem(
                                 Problem.Kind.FORBIDDEN,
-                                "a lifetime that is shorter than the rule for stream '" + stream + "' ("
+                                "a fixed end, or a lifetime that is shorter than the rule for stream '" + stream + "' ("
                                         + Setting.EXPIRE_AFTER.format(keptMs) + ") needs the right 'manage'")
                         .with("stored", Problem.Stored.NO.text());
             }
