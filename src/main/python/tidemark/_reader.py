@@ -100,6 +100,7 @@ class _Place:
         self.events = 0
         self.greeted = False
         self.ended = False
+        self.wrong_times: str | None = None  # the reason why the range's times can't select the right events
         self._gaps: set[Gap] = set()  # since the last event; a new connection may repeat them
 
     def advance(self, messages: list[Json]) -> Batch:
@@ -123,7 +124,8 @@ class _Place:
                     self._gaps.add(gap)
                     batch.append(gap)
                 case "end":
-                    self.ended = message["complete"]
+                    self.wrong_times = None if message["complete"] else message.get("hint")
+                    self.ended = message["complete"] or self.wrong_times is not None
             self.after = message.get("cursor") or self.after
         return batch
 
@@ -153,9 +155,11 @@ async def read(
                         yield batch
                         backoff.reset()
                         watch.restart(connection.endpoint.timeout)
-                return
+                break
         except TidemarkError as error:
             await backoff.pause(error, watch)
+    if place.wrong_times:
+        raise TidemarkError(place.wrong_times, {"type": "urn:tidemark:problem:incomplete"})
 
 
 async def follow(

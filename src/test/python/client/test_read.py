@@ -3,6 +3,7 @@ import subprocess
 import sys
 from datetime import datetime, timedelta
 
+import httpx
 import pytest
 
 import tidemark
@@ -27,6 +28,16 @@ def test_a_read_keeps_to_its_range(client, stream):
     assert [e.data for e in client.read(stream, after=stored.first, before=stored.last, since=earlier)] == [1, 2, 3]
     assert [e.data for e in client.read(stream, after="earliest", limit=2)] == [0, 1]
     assert list(client.read(stream, until=earlier)) == []
+
+
+def test_a_range_in_the_backfill_of_a_collection_names_its_cause(url, client, stream):
+    old = '{"id":"EVT0TFZRAEOZcW","data":1}'
+    envelopes = {"Content-Type": "application/vnd.tidemark.events+ndjson"}
+    httpx.post(f"{url}/v1/streams/{stream}-source/events", content=old, headers=envelopes).raise_for_status()
+    httpx.put(f"{url}/v1/streams/{stream}", json={"collect": f"{stream}-"}).raise_for_status()
+    with pytest.raises(tidemark.TidemarkError, match="backfill") as failure:
+        list(client.read(stream, until="2027-01-01T00:00:00Z"))
+    assert (failure.value.kind, failure.value.retryable) == ("incomplete", False)
 
 
 def test_a_read_can_feed_an_append(client, stream):

@@ -69,6 +69,7 @@ export async function* read(stream, given) {
         yield item;
       }
     }
+    if (page.hint && !page.complete) throw errorOf('incomplete', page.hint);
     if (!page.next) return;
     query[descends ? 'before' : 'after'] = page.next;
   }
@@ -79,7 +80,7 @@ function timeOf(time) {
   return time instanceof Date ? time.toISOString() : time;
 }
 
-/** @typedef {{events: Api.TidemarkEvent[], gaps: Omit<Api.Gap, 'earliest'>[], next: string | null}} Page */
+/** @typedef {{events: Api.TidemarkEvent[], gaps: Omit<Api.Gap, 'earliest'>[], next: string | null, complete: boolean, hint?: string}} Page */
 
 /**
  * @param {string} stream
@@ -88,7 +89,7 @@ function timeOf(time) {
  */
 function wholePage(stream, text) {
   const page = parsePage(text);
-  if (!page.lacks_newest && (page.next || page.complete)) return page;
+  if (!page.lacks_newest && (page.next || page.complete || page.hint)) return page;
   throw errorOf('unavailable', `a part of stream '${stream}' can't be read now`, { retryable: true });
 }
 

@@ -37,7 +37,7 @@ export class Export {
   /** Says what the file lacks; empty if it is whole. */
   get lack() {
     const gaps = this.gaps === 0 ? '' : `The range has ${this.gaps === 1 ? 'a gap' : `${count(this.gaps)} gaps`}.`;
-    return [this.cut, gaps, this.pages.complete ? '' : 'A part of the stream couldn’t be read.'].filter(Boolean).join(' ');
+    return [this.cut, gaps, this.pages.complete ? '' : this.pages.cause].filter(Boolean).join(' ');
   }
 
   /** The file, with its oldest event first. Fails only if no page could be read. */

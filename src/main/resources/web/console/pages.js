@@ -21,6 +21,8 @@ export class Pages {
   ended = false;
   /** False if the server has left out events, and has named no gap for them. */
   complete = true;
+  /** The reason, while the pages aren't complete. */
+  cause = 'A part of the stream couldn’t be read.';
   /** Events that a filter was applied to. */
   looked = 0;
   /** Those of them that were left out with a value of another type. */
@@ -66,7 +68,10 @@ export class Pages {
     const start = this.#next ? { after: this.#next } : from ? { from } : after === 'earliest' ? {} : { after };
     const query = { limit, on_gap: 'continue', ...(this.backwards ? { order: 'desc', before } : start) };
     const page = await this.#ask('/events', query, visit);
-    this.complete &&= page.next !== null || page.complete;
+    this.complete &&= page.complete || (page.next !== null && !page.hint);
+    if (page.hint && !page.complete) {
+      this.cause = `The server says: ${page.hint}.`;
+    }
     return this.#take(page, this.backwards ? page.events.reverse() : page.events, page.next);
   }
 

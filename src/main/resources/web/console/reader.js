@@ -320,7 +320,7 @@ export class Reader {
     }
     // A search reports below its field.
     if (search && !this.#filter && (search.failure || !search.pages.complete)) {
-      return search.failure?.message ?? 'A part of the stream couldn’t be read, so events may be missing here.';
+      return search.failure?.message ?? `${search.pages.cause} Events may be missing here.`;
     }
     return this.#mode === 'page' ? this.#ofPage(search) : this.#mode === 'held' ? this.#ofHeld() : this.#ofFeed(this.#feed);
   }

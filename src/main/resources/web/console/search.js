@@ -122,7 +122,7 @@ export class Search {
     }[this.state];
     const gaps = this.gaps === 0 ? '' : ` ${this.gaps === 1 ? 'A gap' : `${count(this.gaps)} gaps`} couldn’t be searched.`;
     const remarks = [
-      !complete && 'A part of the stream couldn’t be read.',
+      !complete && this.pages.cause,
       incomparable > 0 && `The filter skipped ${events(incomparable)} with a value of another type.`,
       metOlderNode && 'A node has an older version, so escaped text may be missed.',
       (this.#hasFinish || this.#finishHasArrived) && 'The last row is the stream’s finish.',

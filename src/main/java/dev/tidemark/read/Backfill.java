@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Backfill {
     public static final String HINT = "this range reaches into the collection's backfill, whose copies have the time"
-            + " of the copy; read the sources, or read all with a filter on @.at";
+            + " of the copy; read the sources, or read all with a filter on @.at (Unix ms)";
 
     /** A copy may be this late without being part of a backfill. */
     private static final long LAG_MS_MAX = 2_000;

@@ -53,6 +53,7 @@ class CollectionTimesIT {
         "late, from=2026-01-01T07:00:00Z&to=2026-01-01T09:00:00Z, false",
         "late, to=2026-01-02T00:00:00Z&order=desc, false",
         "late, from=2026-01-02T00:00:00Z, false",
+        "late, from=2026-01-02T00:00:00Z&limit=1, false",
         "late, from=2025-01-01T00:00:00Z&to=2099-01-01T00:00:00Z, true",
         "late, from=2099-01-01T00:00:00Z, true",
         "early, from=2026-01-01T07:00:00Z&to=2026-01-01T09:00:00Z, true",
@@ -71,9 +72,21 @@ class CollectionTimesIT {
         assertEquals(1, read.exit());
         assertTrue(read.err().contains("backfill"), read::err);
 
+        Command first = Command.against(SERVER.url(), "read", "late", "--from", "2026-01-02T00:00:00Z", "--limit", "1");
+        assertEquals(1, first.exit());
+        assertTrue(first.err().contains("backfill"), first::err);
+
         String day = "/counts?from=2026-01-01T00:00:00Z&to=2026-01-02T00:00:00Z";
         assertTrue(read("late", day).encode().contains("\"complete\":false"));
         assertFalse(read("early", day).encode().contains("\"complete\":false"));
+    }
+
+    @Test
+    void aFollowerFromSuchATimeIsWarnedAndFollowsUntilItsOutputCloses() {
+        Run run = new Run().outputClosedAfter(0);
+        int exit = run.command("read", "late", "--from", "2026-01-02T00:00:00Z", "--follow", "--url", SERVER.url());
+        assertEquals(0, exit, run::err);
+        assertTrue(run.err().contains("backfill"), run::err);
     }
 
     @ParameterizedTest

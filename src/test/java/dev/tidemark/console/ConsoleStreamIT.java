@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
@@ -14,10 +16,12 @@ import dev.tidemark.support.client.GroupCaller;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -127,6 +131,27 @@ class ConsoleStreamIT {
         enter(".goto", api.events(Api.stream("flights") + "/events").get(758).getString("cursor"));
         page.awaitText(": 5 matches");
         assertEquals(5, download("flights"));
+    }
+
+    @Test
+    void aDownloadOfSeveralPagesFromATimeInTheBackfillOfACollectionIsIncomplete() {
+        long dayAgoMs = System.currentTimeMillis() - 86_400_000;
+        String old = IntStream.range(0, 5_100)
+                .mapToObj(n -> "{\"id\":\"" + EventId.of(new Position(dayAgoMs + n, 0)) + "\",\"data\":1}\n")
+                .collect(Collectors.joining());
+        byte[] body = old.getBytes(StandardCharsets.UTF_8);
+        assertEquals(
+                201,
+                api.append("old/a", "application/vnd.tidemark.events+ndjson", body)
+                        .status());
+        assertEquals(201, api.put("copies", "{\"collect\":\"old/\"}").status());
+        open("#stream=copies");
+        page.awaitText("backfill done");
+        enter(".goto", "10h");
+        page.awaitText("reaches into the collection's backfill");
+        page.click(".save");
+        page.click("[value=ndjson]");
+        await().until(() -> Files.exists(downloads.resolve("copies-incomplete.ndjson")));
     }
 
     @Test

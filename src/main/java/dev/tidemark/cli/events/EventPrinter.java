@@ -128,7 +128,7 @@ final class EventPrinter {
 
     private static String lack(List<Integer> missing) {
         return missing.isEmpty()
-                ? "the server couldn't give everything now"
+                ? "the server couldn't give everything"
                 : "no answer from " + (missing.size() == 1 ? "member " : "members ")
                         + missing.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }

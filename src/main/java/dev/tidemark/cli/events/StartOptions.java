@@ -94,19 +94,30 @@ final class StartOptions {
         long ms = check.parseStart("--from", from);
         return server.ask(client -> {
             check.against(client, stream);
-            return at(client, stream, ms);
+            return at(client, stream, ms, terminal);
         });
     }
 
     /** Returns the start of a subscription at a time. Subscriptions begin at events, so this finds the last event before that time. */
-    private static Follow at(TidemarkClient client, String stream, long ms) {
+    private static Follow at(TidemarkClient client, String stream, long ms, Terminal terminal) {
         ReadRange before = ReadRange.all()
                 .parameter("to", TimeArgument.parameter(ms))
                 .newestFirst()
                 .limit(1)
                 .takingGaps(gap -> {});
         try (EventReader last = client.read(stream, before)) {
-            Event event = last.hasNext() ? last.next() : null;
+            Event event = null;
+            try {
+                while (last.hasNext()) {
+                    event = last.next();
+                }
+            } catch (TidemarkException e) {
+                // With a hint, the stream's times aren't those of its events. No retry helps, and it can be followed.
+                last.hint().ifPresent(terminal::note);
+                if (event == null && last.hint().isEmpty()) {
+                    throw e;
+                }
+            }
             return event == null ? Follow.earliest() : Follow.after(event.cursor());
         } catch (TidemarkException e) {
             if (e.status() == 404) {

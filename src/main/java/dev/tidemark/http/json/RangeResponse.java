@@ -67,7 +67,11 @@ public final class RangeResponse {
     private final List<Gap> gaps = new ArrayList<>();
     private JsonOut out = new JsonOut(0);
     private @Nullable Cursor cursor;
-    private @Nullable String hint;
+    /** Advice about the filter. Only a complete response has it, so that clients take any other hint for the cause. */
+    private @Nullable String advice;
+    /** The reason why the range's times can't select the right events. */
+    private @Nullable String wrongTimes;
+
     private boolean complete = true;
     private long bytes;
     private int pullBytes;
@@ -109,7 +113,7 @@ public final class RangeResponse {
                 : Searcher.search(exchange, reads, name, filter)
                         .scan(request)
                         .compose(scan -> CopyPaths.hint(reads, name, filter)
-                                .onSuccess(found -> hint = found)
+                                .onSuccess(found -> advice = found)
                                 .map(scan));
         exchange.on(started.recover(failure -> Future.failedFuture(explained(failure))), scan -> {
             if (exchange.isHead()) {
@@ -279,13 +283,14 @@ public final class RangeResponse {
     }
 
     /** Writes the last fields of the response's final object, and closes that object. */
-    private void close(@Nullable Seam seam) {
+    private void close(@Nullable Seam seam, boolean isComplete) {
         Cursor reached = cursor;
         out.finished(hasFinish
                 || (seam != null && reached != null && !request.descending() && seam.isFinishedAt(reached.position())));
         if (filtered) {
             SearchJson.searched(searchedEvents, incomparable, cursor, out);
         }
+        String hint = isComplete ? advice : wrongTimes;
         if (hint != null) {
             out.ascii(",\"hint\":").string(hint);
         }
@@ -315,18 +320,18 @@ public final class RangeResponse {
         out.ascii(",\"complete\":").bool(complete && next == null);
         out.ascii(lacksNewest ? ",\"lacks_newest\":true" : "").gaps(generation, gaps);
         out.ascii(",\"seam\":").seam(seam);
-        close(seam);
+        close(seam, complete && next == null);
     }
 
     // ---- the end
 
     private void finish(boolean bounded) {
         Cursor reached = Objects.requireNonNull(cursor, "no page was taken");
-        if (lines && control && bounded && (request.fromMs() != null || request.toMs() != null)) {
+        if (lines && control && (request.fromMs() != null || request.toMs() != null)) {
             // The lines lie in the shared buffer, which can't wait for the seam.
             JsonOut piece = out;
             out = new JsonOut(piece.length() + FRAME_BYTES).raw(piece.array(), 0, piece.length());
-            exchange.onResult(seamAtEnd(), seam -> {
+            exchange.onResult(checkedSeam(bounded), seam -> {
                 complete &= seam.succeeded();
                 exchange.guard(() -> endLines(reached, seam.result()));
             });
@@ -337,7 +342,7 @@ public final class RangeResponse {
         } else if (lines) {
             endLines(reached, null);
         } else {
-            exchange.on(bounded ? seamAtEnd() : reads.seam(name), seam -> {
+            exchange.on(checkedSeam(bounded), seam -> {
                 jsonEnd(bounded ? null : reached, reached.generation(), seam);
                 exchange.last(form, out);
             });
@@ -345,12 +350,12 @@ public final class RangeResponse {
     }
 
     /** Reads the seam, and marks the response as incomplete if its times can't select the right events. */
-    private Future<Seam> seamAtEnd() {
+    private Future<Seam> checkedSeam(boolean isLastPage) {
         long nowMs = exchange.wallMs();
         Long fromMs = request.fromMs();
         Long toMs = fromMs != null && fromMs > nowMs ? null : request.toMs();
         return reads.seam(name)
-                .compose(seam -> FutureIds.hideFromMs(reads, name, seam, toMs, nowMs)
+                .compose(seam -> FutureIds.hideFromMs(reads, name, seam, isLastPage ? toMs : null, nowMs)
                         .onSuccess(hiddenMs -> markIncomplete(hiddenMs != Long.MAX_VALUE, FutureIds.HINT))
                         .compose(checked -> Backfill.spoils(reads, name, seam, fromMs, toMs))
                         .onSuccess(isSpoiled -> markIncomplete(isSpoiled, Backfill.HINT))
@@ -360,14 +365,14 @@ public final class RangeResponse {
     private void markIncomplete(boolean applies, String why) {
         if (applies) {
             complete = false;
-            hint = why;
+            wrongTimes = why;
         }
     }
 
     private void endLines(Cursor reached, @Nullable Seam seam) {
         if (control) {
             endFields(reached, complete, out);
-            close(seam);
+            close(seam, complete);
         }
         exchange.last(form, out);
     }
