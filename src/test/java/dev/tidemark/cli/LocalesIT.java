@@ -138,6 +138,17 @@ class LocalesIT {
                 faults(locale, Stream.concat(QUICK.stream(), OTHERS.stream()).toList()));
     }
 
+    /** Such a locale decodes every byte, so nothing shows that it has garbled a text. */
+    @Nightly
+    @Test
+    void allWaysInLatin1() throws Exception {
+        Process localedef = new ProcessBuilder("localedef", "-i", "C", "-f", "ISO-8859-1", folder + "/latin")
+                .inheritIO()
+                .start();
+        assertEquals(0, localedef.waitFor(), "localedef needs the package locales");
+        allWays("LOCPATH=" + folder + " LC_ALL=latin");
+    }
+
     private List<String> faults(String locale, List<Way> ways) throws Exception {
         List<String> faults = new ArrayList<>();
         for (Way way : ways) {

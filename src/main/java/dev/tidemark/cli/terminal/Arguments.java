@@ -63,7 +63,9 @@ public final class Arguments {
             typed = decoded;
         }
         // The system doesn't have the arguments that Java has read from a file.
-        checkDecoded("an argument", utf8 ? "" : String.join("", typed));
+        if (!utf8 && String.join("", typed).indexOf(REPLACEMENT) >= 0) {
+            throw CommandFailure.usage("an argument " + LocaleText.cause());
+        }
         return typed;
     }
 

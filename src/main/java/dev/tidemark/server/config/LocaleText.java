@@ -1,6 +1,7 @@
 package dev.tidemark.server.config;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.runtime.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -9,7 +10,7 @@ import java.util.Map;
 
 /**
  * Refuses text that the locale garbles. Java decodes variables and the names of files by the locale, and silently replaces
- * each byte that it can't read. {@code bin/tidemark} gives Java a locale with UTF-8, so this mostly concerns {@code java -jar}.
+ * each byte that it can't read, or takes it for another character. {@code bin/tidemark} gives Java a locale with UTF-8, so this mostly concerns {@code java -jar}.
  *
  * <p>The checks throw an {@link IllegalArgumentException} that names the locale.
  */
@@ -29,9 +30,14 @@ public final class LocaleText {
                 : "has characters that this locale lacks; set LC_ALL=C.UTF-8";
     }
 
+    /** True if the system would get other bytes for a text than its UTF-8. Windows takes characters instead of bytes. */
+    private static boolean isBeyondLocale(String text) {
+        return !isUtf8() && !text.matches("\\p{ASCII}*") && OperatingSystem.current() != OperatingSystem.WINDOWS;
+    }
+
     /** Checks a text that Java has decoded. */
     public static void check(String what, String decoded) {
-        if (decoded.indexOf(REPLACEMENT) >= 0) {
+        if (decoded.indexOf(REPLACEMENT) >= 0 || isBeyondLocale(decoded)) {
             throw new IllegalArgumentException(what + " " + cause());
         }
     }
@@ -39,6 +45,9 @@ public final class LocaleText {
     /** Returns a path, if Java can name it, and would resolve it against the real working directory. */
     @CanIgnoreReturnValue
     public static Path path(String text) {
+        if (isBeyondLocale(text)) {
+            throw new IllegalArgumentException("the path " + text + " " + cause());
+        }
         Path path;
         try {
             path = Path.of(text);
