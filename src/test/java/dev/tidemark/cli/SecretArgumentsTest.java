@@ -16,6 +16,10 @@ class SecretArgumentsTest {
             "s3://key:" + "SECRET/".repeat(12) + "@bucket",
             "http://u:1/SECRET@127.0.0.1:1",
             "http://127.0.0.1:1/?access_token=SECRET",
+            "https://example.org:8443/?sv=1&sig=SECRET",
+            "https://example.org/?X-Amz-Signature=SECRET",
+            "https://example.org/?dbPassword=SECRET",
+            "redis://first.last:SECRET@example.org:6379/0",
             "tdm_" + "SECRET0".repeat(7));
 
     @ParameterizedTest
@@ -60,6 +64,9 @@ class SecretArgumentsTest {
                 "append s --header from=http://u:pw@h",
                 "consume s g -- curl http://u:pw@h",
                 "read user:bob@example.org",
+                "read https://example.org/?assignee=bob&design=blue&passenger=7&tokenizer=a",
+                "streams finish s https://example.org:8443/job/@scope/pkg",
+                "read http://localhost:8080/users/bob@example.org",
                 "read https://example.org/@bob?page=2"
             })
     void otherCommandLinesPass(String words) {

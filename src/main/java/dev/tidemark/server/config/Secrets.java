@@ -14,9 +14,17 @@ public final class Secrets {
     private static final Pattern TOKEN =
             Pattern.compile("tdm_[\\w-]{43,}|(?<![\\w-])eyJ[\\w-]{8,}\\.[\\w-]+\\.[\\w-]*");
 
+    /** A {@link #NAME} with a whole word for a secret, unlike {@code assignee} or {@code passenger}. */
+    private static final String SURE_NAME =
+            "[\\w-]{0,40}(?:(?<![a-z])(?:pass|pwd|sig)|passw(?:or)?d|passphrase|secret|token"
+                    + "|signature|credentials?|(?:api|access|secret)[_-]?key(?:id)?)(?:[_-][\\w-]{0,40})?=";
+
+    /** A host with its port, which is no user with a password. */
+    private static final String HOST = "(?:localhost|[\\w-]+\\.[\\w.-]+|\\[[\\w:.]+]):\\d{1,5}[/?#\\s]";
+
     /** A password in a URL, whose special characters may lack their encoding. Without a scheme, a port must follow. */
-    private static final Pattern IN_URL =
-            Pattern.compile("(?is)://[^/:]*:.*@|^[^/:\\s]*:\\S+@[\\w.-]+:\\d|://.*[?&]" + NAME + ".");
+    private static final Pattern IN_URL = Pattern.compile(
+            "(?is)://(?!" + HOST + ")[^/:]*:.*@|^[^/:\\s]*:(?!//)\\S+@[\\w.-]+:\\d|://.*[?&]" + SURE_NAME + ".");
 
     private static final Pattern LOGIN = Pattern.compile("(?s)(\\w://).*@|[^\\s'=/:]*:(?!//)\\S*@");
     private static final Pattern PARAMETER = Pattern.compile("(?is)((?:[?&]|--)" + NAME + ").*");
