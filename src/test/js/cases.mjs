@@ -560,6 +560,13 @@ export async function aBadCallFailsAlone({ append, tail }, stream, { direct }) {
   same(await dataOf((await tail(stream, 9, direct)).events), numbers(4));
 }
 
+export async function aValueThatIsNoNameReachesNoStream({ append, follow, read, tail }, stream, { direct }) {
+  for (const name of [undefined, null, NaN, { name: stream }, [stream, 'b']]) {
+    const calls = [() => append(name, 1, direct), () => tail(name, 1, direct), () => all(read(name, direct)), () => follow(name, () => {}, direct)];
+    for (const call of calls) same((await failureOf((async () => call())())).message.split(',')[0], "a stream's name is a string");
+  }
+}
+
 export async function theQueueHasLimitsOfSizeAndTimeAndKeepaliveSkipsIt({ append, tail }, stream, { direct }) {
   const unreachable = (fetch, address, request) => (request.keepalive ? fetch(address, request) : Promise.reject(new TypeError('no route')));
   const small = { ...direct, maxQueuedBytes: 10_000 };
@@ -693,6 +700,10 @@ export async function aReadPassesNothingInSilence({ listStreams, read }, stream,
   same(kindOf(await failureOf(answering(page, collect()))), 'gap');
   same(kindOf(await failureOf(answering({ ...page, complete: false }, collect()))), 'unavailable');
   same(got, [1, 'lost', 2, 2, 'lost', 1, 1]);
+  for (const next of [null, '12-0']) {
+    const failure = await failureOf(answering({ ...page, next, complete: false, hint: 'other times' }, collect({ onGap, limit: 2 })));
+    same([kindOf(failure), failure.message, failure.retryable], ['incomplete', 'other times', false]);
+  }
   same(kindOf(await failureOf(answering({ streams: [], complete: false }, () => all(listStreams({ ...direct, deadlineMs: 0 }))))), 'unavailable');
 }
 

@@ -3,7 +3,7 @@ import { Crowd } from './crowds.js';
 import { FOLLOW_OPTIONS, followIn } from './follow.js';
 import { parsePage } from './messages.js';
 import { TIMES } from './network.js';
-import { optionsOf } from './options.js';
+import { nameOf, optionsOf } from './options.js';
 import { errorOf, needsUpgrade, unusable } from './problems.js';
 import { askForText, streamsAddress } from './requests.js';
 import { reading, retrying } from './retries.js';
@@ -27,13 +27,13 @@ export function followMany(given) {
     add(stream, onEvent, own) {
       const options = optionsOf(own, FOLLOW_OPTIONS.filter(option => !CONNECTION_OPTIONS.includes(option)));
       if (closed) throw unusable('these subscriptions are closed');
-      const name = `${stream}`.normalize();
+      const name = nameOf(stream);
       if (followed.has(name)) throw unusable(`stream '${name}' is followed already; remove it first`);
       const subscription = followIn(crowd, name, onEvent, { awaitHandler: true, ...common, ...options }, () => followed.delete(name));
       followed.set(name, subscription);
       return subscription;
     },
-    remove: stream => followed.get(`${stream}`.normalize())?.close(),
+    remove: stream => followed.get(nameOf(stream))?.close(),
     renewToken: token => crowd.renew(token ?? crowd.token),
     close() {
       closed = true;
@@ -70,7 +70,7 @@ export async function* tails(which, n, given) {
     throw errorOf('unavailable', `the tails lack the streams of unreachable shards: ${page.missing_shards}`, { retryable: true });
   };
 
-  const names = [...new Set([...streams ?? [], ...cursors.keys()].map(name => `${name}`.normalize()))].sort();
+  const names = [...new Set([...streams ?? [], ...cursors.keys()].map(nameOf))].sort();
   const lots = Array.from({ length: Math.ceil(names.length / STREAMS_MAX) }, () => names.splice(0, STREAMS_MAX));
   for (const lot of prefix === undefined ? lots : [undefined]) {
     /** @type {string | undefined} */

@@ -3,7 +3,7 @@ import { NO_CONNECTION, noSpareConnection } from './connections.js';
 import { Crowd } from './crowds.js';
 import { parse } from './messages.js';
 import { isTidemarks } from './network.js';
-import { checkTimeLimit, optionsOf } from './options.js';
+import { checkTimeLimit, nameOf, optionsOf } from './options.js';
 import { endOf, FINISHED, isAbsence, needsUpgrade, problemOf, tell } from './problems.js';
 import { addressOf } from './requests.js';
 import { LOOK_MS, pauseMs } from './retries.js';
@@ -36,7 +36,7 @@ export function follow(stream, onEvent, given) {
  */
 export function followIn(crowd, stream, onEvent, given, onClose) {
   const options = optionsOf(given, FOLLOW_OPTIONS);
-  const name = `${stream}`.normalize();
+  const name = nameOf(stream);
   const { tail, filter, url, view, transport, awaitHandler, waitMs, wait = waitMs !== undefined } = options;
   checkTimeLimit('waitMs', waitMs, 0);
   const { onGap } = options;

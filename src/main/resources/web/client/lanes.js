@@ -1,6 +1,7 @@
 // Keeps the writes to each stream in the order of their calls.
 import { sendBatch } from './batches.js';
 import { Call } from './calls.js';
+import { nameOf } from './options.js';
 import { routesOf } from './routes.js';
 import { ISOLATES_CALLS } from './runtime.js';
 
@@ -19,7 +20,7 @@ const idleLanes = new Set();
  */
 export function laneOf(url, stream) {
   const routes = routesOf(url);
-  const name = `${stream}`.normalize();
+  const name = nameOf(stream);
   return routes.lanes.get(name) ?? new Lane(name, routes, stream);
 }
 

@@ -49,3 +49,12 @@ export function checkTimeLimit(name, ms, least) {
   if (ms === undefined || (typeof ms === 'number' && ms >= least && ms <= TIMER_MS_MAX)) return;
   throw unusable(`the option '${name}' must be a number of milliseconds from ${least} to ${TIMER_MS_MAX}`);
 }
+
+/**
+ * @param {unknown} stream a number counts as its text
+ * @returns {string} the name as the server compares it
+ */
+export function nameOf(stream) {
+  if (typeof stream === 'string' || typeof stream === 'bigint' || Number.isFinite(stream)) return `${stream}`.normalize();
+  throw unusable(`a stream's name is a string, not ${typeof stream === 'object' && stream ? 'an object' : String(stream)}`);
+}

@@ -3,7 +3,7 @@ import { fetchUnlessStuck, sweepIdleConnections } from './connections.js';
 import { dispatcherFor, dispatchWhole, noteReached } from './dispatch.js';
 import { jsonOf } from './json.js';
 import { isBadHandshake, isKnown, isOutage, isTidemarks, isTimeout, noteKnown, TIMES } from './network.js';
-import { warnOnce } from './options.js';
+import { nameOf, warnOnce } from './options.js';
 import { isAbsence, unusable } from './problems.js';
 import { sourceOf, tokenFailure, UNSENDABLE } from './tokens.js';
 
@@ -58,6 +58,7 @@ export function streamsAddress(url, below, query) {
  * @returns {URL}
  */
 export function addressOf(url, stream, path, query) {
+  nameOf(stream); // throws for a value that is no name
   return streamsAddress(url, `/${encodeURIComponent(stream)}${path && '/'}${path}`, query);
 }
 
