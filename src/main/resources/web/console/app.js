@@ -5,7 +5,7 @@ import { html, nothing, render } from '../lit-html/lit-html.js';
 import { ignoreRepeats } from './action.js';
 import { GroupsScreen } from './allgroups.js';
 import { tokenDialog } from './dialogs.js';
-import { claim, link, place, replace } from './place.js';
+import { claim, disown, link, place, replace } from './place.js';
 import { ServerScreen } from './server.js';
 import { Session, storedToken, storeToken } from './session.js';
 import { StreamScreen } from './stream.js';
@@ -79,6 +79,9 @@ function signOut() {
 
 function open() {
   if (!session.caller) {
+    if (!session.token && session.refusal !== null) {
+      disown();
+    }
     return;
   }
   claim(session.user);

@@ -40,6 +40,13 @@ export function claim(user) {
   }
 }
 
+/** Takes an earlier user's address out of this step of the browser's history. */
+export function disown() {
+  if (history.state?.user) {
+    history.replaceState(null, '', '#');
+  }
+}
+
 /** The address of another part of the present stream. The search, the look of the list and the opened group stay. */
 export function within(parts) {
   const { stream, search, case: letterCase, columns, group, letters } = place();

@@ -217,6 +217,19 @@ class ConsoleUsersIT {
         assertEquals("", page.value("location.hash"));
     }
 
+    @Test
+    void afterASignOutTheBackButtonShowsNoAddressOfTheUser() {
+        signInAsAlice();
+        page.open(server.url() + "/" + PLACE + "&search=secret");
+        page.awaitText("secret-payload");
+        page.open(server.url() + "/#screen=groups");
+        page.awaits("document.title.startsWith('Groups')");
+        page.click(".caller button");
+        page.value(
+                "new Promise(resolve => { addEventListener('hashchange', resolve); history.back(); }).then(() => 0)");
+        assertEquals("", page.value("location.hash + (history.state?.user ?? '')"));
+    }
+
     @Nightly
     @Test
     void theDialogHoldsTheFocusAndNoWriteGetsAnotherToken() {
