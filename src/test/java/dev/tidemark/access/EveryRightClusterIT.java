@@ -2,6 +2,7 @@ package dev.tidemark.access;
 
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,6 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 
 /** The same on one of two nodes, which forwards about half of the requests. */
+@Nightly
 class EveryRightClusterIT extends EveryRightIT {
 
     private LocalCluster cluster;
