@@ -33,7 +33,7 @@ final class JwtKeys {
         ISSUER("its iss isn't exactly that of auth.jwt.issuer"),
         AUDIENCE("its aud lacks that of auth.jwt.audience"),
         TIME("it is expired or not valid yet (exp, nbf, iat)"),
-        NO_EXPIRY("it has no exp in Unix seconds, and would be valid for ever"),
+        NO_EXPIRY("it has no exp in Unix seconds (not milliseconds), and would be valid for ever"),
         NO_RIGHTS(
                 "it has no rights in the claim that auth.jwt.claim names, or its scopes don't begin with auth.jwt.scope_prefix; 'manage' counts only with auth.jwt.manage, and all streams need the prefix *");
 

@@ -70,6 +70,6 @@ final class DueTime {
         }
         return code == TOO_LATE
                 ? "the due time must be before 2090"
-                : "the due time is neither a time with a zone, nor Unix seconds or milliseconds; write a date with dashes, and a zone as Z or +01:00, not as a name such as CET";
+                : "the due time is neither a time with a zone, nor Unix seconds or milliseconds; write a date with dashes, a Unix time from 2034 on in milliseconds, and a zone as Z or +01:00, not as a name such as CET";
     }
 }
