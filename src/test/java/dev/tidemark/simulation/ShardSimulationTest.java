@@ -163,12 +163,13 @@ class ShardSimulationTest {
             for (long seed : seeds) {
                 here.add(0, run(seed).toString());
             }
-            other.waitFor();
+            int exitCode = other.waitFor();
+            List<String> said = Files.readAllLines(output);
             assertEquals(
                     here,
-                    Files.readAllLines(output).stream()
-                            .filter(line -> line.startsWith("seed "))
-                            .toList());
+                    said.stream().filter(line -> line.startsWith("seed ")).toList(),
+                    () -> "exit code " + exitCode + ", after "
+                            + said.subList(Math.max(0, said.size() - 30), said.size()));
         } finally {
             other.destroyForcibly();
         }
