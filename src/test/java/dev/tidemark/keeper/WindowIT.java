@@ -306,6 +306,10 @@ class WindowIT {
                 assertTrue(
                         id > now - 10_000 && id < System.currentTimeMillis() + 10_000,
                         "seed " + seed + ": " + time + " is at " + id);
+            } else if (time.startsWith("-")) {
+                assertEquals(400, answer.status(), time + ": " + answer.text());
+                assertTrue(answer.text().contains("is read as a Unix time"), answer.text());
+                assertEquals("no", answer.json().getString("stored"));
             } else {
                 assertEquals(422, answer.status(), time + ": " + answer.text());
                 JsonArray accepted = answer.json().getJsonArray("accepted");
