@@ -231,6 +231,31 @@ class DeletedDuringBackupsTest {
         });
     }
 
+    /** A checkpoint from after the deletion lacks the source. A restore with both would copy its events again. */
+    @ParameterizedTest
+    @ValueSource(strings = {"all", "later"})
+    void aSourceThatIsDeletedAfterItsTurnIsLeftOutAndEachCollectionHasItsLastEvent(String turn) throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            List<StreamName> collections = List.of(new StreamName("all"), new StreamName("later"));
+            collections.forEach(name -> s.create(name.value(), Map.of("collect", "z")));
+            s.append("z", "first");
+            s.append("other", "no source");
+            s.run(5_000);
+            Backups backups = backups(s);
+            backups.mayBeDeleted = "z";
+            assertTrue(backups.run(true, new AtMoment(new StreamName(turn), 0, () -> {
+                s.append("z", "second");
+                s.delete("z");
+            })));
+            assertNull(backups.restored(Z));
+            assertNotNull(backups.restored(new StreamName("other")));
+            for (StreamName name : collections) {
+                // Two copies, and the report of the deletion.
+                assertEquals(3, backups.restored(name).events().size(), name::value);
+            }
+        });
+    }
+
     @Test
     void aStreamThatWasMarkedAsDeletedLongAgoDoesNotMakeTheBackupAnotherServers() throws Exception {
         play(SERVER, FOLDERS, s -> {

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.backup.BackupSource.Listed;
 import dev.tidemark.tier.backup.BackupSource.Part;
@@ -52,7 +53,9 @@ public final class BackupJob {
     private final BackupSource source;
     private final ObjectStore store;
     private final Listener listener;
-    private int kept;
+    /** The streams that this run has copied, or tried to, and hasn't marked as deleted. */
+    private final Set<Listed> kept = new LinkedHashSet<>();
+
     private int failures;
     private long bytesStored;
 
@@ -64,7 +67,7 @@ public final class BackupJob {
 
     /** Number of the run's streams, without those that were deleted before they were copied. */
     public int streams() {
-        return kept;
+        return kept.size();
     }
 
     /** Number of incomplete streams and journals, plus the number of holes and of newly damaged streams. */
@@ -116,27 +119,83 @@ public final class BackupJob {
             for (Listed stream : streams.stream()
                     .sorted(Comparator.comparing(Listed::isCollection))
                     .toList()) {
-                int failedBefore = failures;
-                backUp(stream, backup);
-                if (failures == failedBefore) {
-                    lacking.remove(stream.id());
-                }
+                backUp(stream, lacking, backup, () -> copyWithJournals(stream, backup));
             }
+            leaveOutDeletedSources(lacking, backup);
         } finally {
             backup.storeList();
             UnfinishedRunFile.write(store, lacking);
         }
     }
 
+    private interface Turn {
+        void take() throws Gone;
+    }
+
     /** Copies a stream, or marks it as deleted. The state of an earlier run would lack its last events and erasures. */
-    private void backUp(Listed stream, Backup backup) throws IOException {
+    private void backUp(Listed stream, Set<StreamId> lacking, Backup backup, Turn turn) throws IOException {
+        int failedBefore = failures;
         try {
-            copyWithJournals(stream, backup);
-            kept++;
+            turn.take();
+            kept.add(stream);
         } catch (Gone e) {
-            backup.markAsDeleted(stream.id());
-            listener.note(stream.id().name() + " has expired or was deleted during this run");
+            leaveOut(stream, backup);
         }
+        if (failures == failedBefore) {
+            lacking.remove(stream.id());
+        }
+    }
+
+    private void leaveOut(Listed stream, Backup backup) throws IOException {
+        kept.remove(stream);
+        backup.markAsDeleted(stream.id());
+        listener.note(stream.id().name() + " has expired or was deleted during this run");
+    }
+
+    /**
+     * Marks the collections and their sources that were deleted after their turn. A checkpoint forgets a deleted source, so a
+     * restored collection would copy it a second time. The collections are then copied again, for its last events.
+     */
+    private void leaveOutDeletedSources(Set<StreamId> lacking, Backup backup) throws IOException {
+        List<Listed> collections = kept.stream().filter(Listed::isCollection).toList();
+        List<String> prefixes = collections.stream().map(this::prefixOf).toList();
+        List<Listed> deleted = kept.stream()
+                .filter(stream -> stream.isCollection()
+                        || prefixes.stream().anyMatch(stream.id().name().value()::startsWith))
+                .filter(this::isKnownToBeGone)
+                .toList();
+        if (deleted.isEmpty()) {
+            return;
+        }
+        List<Listed> whole = collections.stream()
+                .filter(collection -> !lacking.contains(collection.id()) && !deleted.contains(collection))
+                .toList();
+        whole.forEach(collection -> lacking.add(collection.id()));
+        for (Listed stream : deleted) {
+            leaveOut(stream, backup);
+        }
+        for (Listed collection : whole) {
+            Copy rest = new Copy(new Part(collection.id(), BackupSource.WHOLE), collection.members(), backup);
+            backUp(
+                    collection,
+                    lacking,
+                    backup,
+                    () -> attempt(collection, collection.id().name(), rest));
+            rest.report();
+        }
+    }
+
+    /** The prefix of a collection's sources. If its record can't be read, any stream may be one. */
+    private String prefixOf(Listed collection) {
+        try {
+            return recordOf(collection).settings().get(Setting.COLLECT) instanceof String prefix ? prefix : "";
+        } catch (IOException unknown) {
+            return "";
+        }
+    }
+
+    private StreamRecord recordOf(Listed stream) throws IOException {
+        return RecordText.parse(source.record(new Part(stream.id(), stream.members() > 1 ? 0 : BackupSource.WHOLE)));
     }
 
     /** The stream that is being copied has expired or was deleted. */
@@ -175,8 +234,7 @@ public final class BackupJob {
     private boolean isGone(Listed stream) throws IOException {
         StreamId id = stream.id();
         try {
-            StreamRecord record =
-                    RecordText.parse(source.record(new Part(id, stream.members() > 1 ? 0 : BackupSource.WHOLE)));
+            StreamRecord record = recordOf(stream);
             Membership head = record.membership();
             return record.deleted()
                     || (head != null && head.state() == Membership.State.DELETING)
