@@ -3,6 +3,7 @@ package dev.tidemark.console;
 import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.build.Nightly;
@@ -26,7 +27,7 @@ class ConsoleClusterIT {
     @Test
     void showsTheStreamsOfAllNodesAndOutlastsTheLossOfOne(@TempDir Path dir) throws Exception {
         try (BrowserPage page = new BrowserPage("");
-                LocalCluster cluster = LocalCluster.withFailover(dir).deadAfter("8s")) {
+                LocalCluster cluster = LocalCluster.withFailover(dir).deadAfter("60s")) {
             cluster.start();
             GroupCaller group = GroupCaller.filled(cluster.api(), "jobs", 1, "");
             assertEquals(
@@ -51,8 +52,10 @@ class ConsoleClusterIT {
             page.awaitText("1 dead letter");
             page.awaits(ROWS + " === '0'");
 
-            owner.process().kill();
+            // The take-over from a killed node may be over before the page has asked.
+            Signals.send("STOP", owner.process().pid());
             page.awaits("document.querySelector('.holdup')");
+            owner.process().kill();
             await().until(() -> api.get(Api.stream("jobs") + "/groups").status() == 200);
             assertEquals(201, api.append("jobs", List.of("1")).status());
             page.awaits(ROWS + " === '0,1' && !document.querySelector('.holdup')");

@@ -108,6 +108,7 @@ class GatewaysIT {
                     op.equals("follow") ? "tail" : op,
                     streams.get(drivers.size()),
                     op.equals("follow") ? "-f" : "g",
+                    op.equals("follow") ? "-n10" : "--at-most-once",
                     "--output",
                     "data",
                     "--url",

@@ -16,7 +16,8 @@ class IdempotentAppendIT {
     @Nightly
     void aKillBetweenTheAppendAndTheAcknowledgementLeavesOneEvent(@TempDir Path folder) throws Exception {
         try (GuardedServer server = new GuardedServer(folder, null)) {
-            Path token = Files.writeString(folder.resolve("token"), server.token("worker", "consume: append:", 3_600));
+            Path token =
+                    Files.writeString(folder.resolve("token"), server.token("worker", "consume:* append:*", 3_600));
             List<Driver> first = Driver.start(server::url, token);
             try {
                 Driver.each(first, "mentions", (killed, stream) -> {
