@@ -68,7 +68,7 @@ class FinishPagesIT {
         // Two more looks at the stream take longer than the first pause before a new connection.
         long looks = requests("/job/record");
         Waiting.await().until(() -> requests("/job/record") >= looks + 2);
-        assertEquals(1, requests("/job/subscribe"));
+        assertEquals(1, requests("/job/subscribe"), page.requests::toString);
 
         page.open(SERVER.url() + "/#");
         page.awaits(

@@ -29,7 +29,7 @@ final class FirefoxTab implements Tab {
             user_pref("devtools.jsonview.enabled", false);
             """;
 
-    /** BiDi reports neither WebSockets nor violations of a policy, so the page does. */
+    /** BiDi reports neither a WebSocket's own URL nor violations of a policy, so the page does. */
     private static final String REPORTS = """
             addEventListener('securitypolicyviolation', event => console.error(event.violatedDirective, event.blockedURI));
             window.WebSocket = class extends WebSocket {
@@ -39,6 +39,10 @@ final class FirefoxTab implements Tab {
               }
             };
             """;
+
+    /** A refused or lost connection is no trouble of the page. */
+    private static final Pattern LOST_CONNECTION =
+            Pattern.compile("Firefox can.t establish a connection|The connection to \\S+ was interrupted");
 
     private final List<String> troubles;
     private final List<String> requests;
@@ -79,10 +83,15 @@ final class FirefoxTab implements Tab {
 
     private void note(String event, JsonObject about) {
         if (event.equals("network.beforeRequestSent")) {
-            requests.add(about.getJsonObject("request").getString("url"));
+            JsonObject request = about.getJsonObject("request");
+            // A handshake would count its WebSocket twice.
+            if (!request.getJsonArray("headers").encode().contains("Sec-WebSocket-")) {
+                requests.add(request.getString("url"));
+            }
         } else if (about.getString("level").equals("debug")) {
             requests.add(about.getString("text"));
-        } else if (List.of("error", "warn").contains(about.getString("level"))) {
+        } else if (List.of("error", "warn").contains(about.getString("level"))
+                && !LOST_CONNECTION.matcher(about.getString("text", "")).lookingAt()) {
             troubles.add(about.encode());
         }
     }
