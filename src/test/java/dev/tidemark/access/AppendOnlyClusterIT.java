@@ -1,6 +1,7 @@
 package dev.tidemark.access;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +18,14 @@ class AppendOnlyClusterIT extends AppendOnlyIT {
     @Override
     List<ServerProcess> start(Path dir, Map<String, String> settings) throws IOException {
         cluster = LocalCluster.of(dir, 4).with(settings);
-        return List.of(cluster.node("a"), cluster.node("b"));
+        List<ServerProcess> nodes = List.of(cluster.node("a"), cluster.node("b"));
+        // A part with a producer waits only briefly for a moving shard. The status needs a token, so the log must tell.
+        Waiting.await()
+                .until(() -> nodes.get(1).log().stream()
+                                .filter(line -> line.contains(" is here, epoch "))
+                                .count()
+                        == 2);
+        return nodes;
     }
 
     @AfterAll

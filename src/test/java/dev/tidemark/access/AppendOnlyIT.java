@@ -502,8 +502,8 @@ class AppendOnlyIT {
                 assertEquals(
                         status, append(token, room, "", "Idempotency-Key", "k").status());
                 assertEquals(status, append(token, room, "", first).status());
-                assertEquals(
-                        status, call(token, "POST", "/v1/events", PARTS, part).status());
+                Answer ofPart = call(token, "POST", "/v1/events", PARTS, part);
+                assertEquals(status, ofPart.status(), ofPart::text);
                 assertEquals(
                         status,
                         call(
