@@ -3,6 +3,7 @@ package dev.tidemark.crash;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.OnDisk;
 import dev.tidemark.support.jvm.FreshJvms;
 import dev.tidemark.support.load.Ledger;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("failure-1")
 @FreshJvms
+@Nightly
 class CrashHarnessIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 4);
     private static final long SEED = Seed.value();

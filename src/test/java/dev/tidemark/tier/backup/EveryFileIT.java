@@ -8,6 +8,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code .*} or {@code CUT tier/.*}. With {@code -Dtidemark.release.jar}, that release writes the data, and today's
  * build meets it.
  */
+@Nightly
 class EveryFileIT {
     private static final int SAMPLE_OF_EACH_COPY = 2;
 
