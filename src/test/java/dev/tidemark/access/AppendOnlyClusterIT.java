@@ -1,7 +1,6 @@
 package dev.tidemark.access;
 
 import dev.tidemark.support.ServerProcess;
-import dev.tidemark.support.Waiting;
 import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,12 +18,8 @@ class AppendOnlyClusterIT extends AppendOnlyIT {
     List<ServerProcess> start(Path dir, Map<String, String> settings) throws IOException {
         cluster = LocalCluster.of(dir, 4).with(settings);
         List<ServerProcess> nodes = List.of(cluster.node("a"), cluster.node("b"));
-        // A part with a producer waits only briefly for a moving shard. The status needs a token, so the log must tell.
-        Waiting.await()
-                .until(() -> nodes.get(1).log().stream()
-                                .filter(line -> line.contains(" is here, epoch "))
-                                .count()
-                        == 2);
+        // A part with a producer waits only briefly for a moving shard.
+        LocalCluster.awaitShards(nodes.get(1), 2);
         return nodes;
     }
 

@@ -1,7 +1,6 @@
 package dev.tidemark.access;
 
 import dev.tidemark.support.ServerProcess;
-import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
@@ -20,12 +19,7 @@ class ReachClusterIT extends ReachIT {
         cluster = LocalCluster.of(dir, 4).with(settings);
         ServerProcess first = cluster.node("a");
         ServerProcess second = cluster.node("b");
-        // The status needs a token, so the log must show that the shards have moved.
-        Waiting.await()
-                .until(() -> second.log().stream()
-                                .filter(line -> line.contains(" is here, epoch "))
-                                .count()
-                        == 2);
+        LocalCluster.awaitShards(second, 2);
         return first;
     }
 

@@ -198,6 +198,15 @@ public final class LocalCluster implements AutoCloseable {
                 });
     }
 
+    /** Waits until a node has taken so many shards. Unlike {@link #awaitBalance}, this needs no token. */
+    public static void awaitShards(ServerProcess node, int count) {
+        Waiting.await()
+                .until(() -> node.log().stream()
+                                .filter(line -> line.contains(" is here, epoch "))
+                                .count()
+                        == count);
+    }
+
     private String health() {
         return nodes.stream()
                 .map(node -> node.api().get("/health/ready").text() + "\n"
