@@ -12,6 +12,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.JobLock;
 import java.io.IOException;
@@ -22,7 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
-import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -45,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Its files are removed if the stream is deleted ({@link #delete}).
  * </ul>
  */
-public final class Archive implements AutoCloseable {
+public class Archive implements AutoCloseable {
     /** Flags for the JVM, without which the queue library can't write. {@code java -jar} takes them from the jar's manifest. */
     public static final String JVM_FLAGS = "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED"
             + " --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED";
@@ -89,8 +90,7 @@ public final class Archive implements AutoCloseable {
             Stream.generate(JobLock::new).limit(64).toList();
 
     private volatile boolean ended;
-    private volatile BooleanSupplier mayWriteBlocks = () -> false;
-    private volatile LongFiles longFiles = LongFiles.NONE;
+    private volatile Function<StreamId, FileBounds> fileBounds = stream -> FileBounds.DAILY;
     private volatile PruneWatcher pruneWatcher = (stream, through, events) -> {};
     private volatile BiPredicate<StreamId, Position> moves = (stream, through) -> false;
 
@@ -196,22 +196,14 @@ public final class Archive implements AutoCloseable {
         }
     }
 
-    /**
-     * Lets the archives write blocks of events.
-     *
-     * @param allowed called before each write, and may block; must stay true once it has been true
-     */
-    public void writeBlocksWhen(BooleanSupplier allowed) {
-        mayWriteBlocks = allowed;
-    }
-
+    /** Always true. Tests of the readers override this, to get the files of data that has no blocks. */
     public boolean writesBlocks() {
-        return mayWriteBlocks.getAsBoolean();
+        return true;
     }
 
-    /** Sets the rules for long files, which cover several days. */
-    public void use(LongFiles allowed) {
-        longFiles = allowed;
+    /** Lets files cover several days, within the bounds of their streams. */
+    public void boundFilesBy(Function<StreamId, FileBounds> bounds) {
+        fileBounds = bounds;
     }
 
     public void watchPruning(PruneWatcher watcher) {
@@ -232,8 +224,9 @@ public final class Archive implements AutoCloseable {
         return moves.test(stream, through);
     }
 
-    public LongFiles longFiles() {
-        return longFiles;
+    /** The bounds that a stream's settings give its files now. No I/O. */
+    public FileBounds fileBounds(StreamId stream) {
+        return fileBounds.apply(stream);
     }
 
     /** The size of the queue library's mappings. */

@@ -194,7 +194,7 @@ public interface ArchiveAppender extends ArchiveReader {
     Position prune(Position olderThan, long bytesMax, long keptMs, Position through);
 
     /** The oldest file if it is long; else null. */
-    default LongFiles.@Nullable Extent oldestLongFile() {
+    default @Nullable LongFile oldestLongFile() {
         return null;
     }
 

@@ -135,7 +135,6 @@ public final class ArchiveCopy {
     /** The highest id that the copy may have; fixed at its first event, by {@link #ends}. */
     private Position through = Position.MAX;
 
-    private boolean keepsBlocks = true;
     private Erasure erasure = Erasure.NONE;
     /** The ranges before the stream's oldest event; see {@link #judgeBeginningBy}. */
     private Supplier<List<Gap>> removed;
@@ -216,11 +215,6 @@ public final class ArchiveCopy {
         removed = ofTier;
     }
 
-    /** Makes later parts have one excerpt for each event, for a reader that doesn't know blocks. */
-    public void withoutBlocks() {
-        keepsBlocks = false;
-    }
-
     /** Makes later parts have blanks instead of erased events. */
     public void blank(Erasure erased) {
         erasure = erased;
@@ -290,10 +284,10 @@ public final class ArchiveCopy {
                 return true;
             }
             builder.isHolePending |= reader.takeHole();
-            if (excerpt.block() == null || (keepsBlocks && excerpt.firstKey().isAfter(last))) {
+            if (excerpt.block() == null || excerpt.firstKey().isAfter(last)) {
                 take(excerpt, builder, counted);
             } else {
-                // Split the block into events: blocks aren't wanted, or the copy begins inside this one.
+                // Split the block into events, because the copy begins inside this one.
                 excerpt.eachPart(event -> take(event, builder, counted));
             }
             if (builder.countToLastEvent > 0 && builder.bytesToLastEvent >= bytesLeft) {

@@ -261,9 +261,6 @@ public final class ArchiveMerge {
                     if (!excerpt.check(length)) {
                         throw new ArchiveException(ArchiveException.Kind.DAMAGED, "member " + stripe + " is damaged");
                     }
-                    if (excerpt.block() != null) {
-                        target.useBlocks();
-                    }
                     var unused = excerpt.anyPart(one -> {
                         take(one);
                         return ended;

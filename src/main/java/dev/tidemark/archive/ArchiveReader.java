@@ -140,7 +140,13 @@ public interface ArchiveReader {
     /** Begins a copy of everything above a position, for a store elsewhere. Reads nothing yet. */
     ArchiveCopy copy(Position after);
 
-    /** The same as {@link #copiedPlainSegment}, with blanks for erased events, and a hole for each damaged part. */
+    /**
+     * Reads the tier's segment for events that are no longer on the local disk, with blanks for erased events, and a hole
+     * for each damaged part.
+     *
+     * @return a supplier of the bytes of the segment with the next event above a position, ending with an empty array;
+     *     null if {@link #copy} has that event
+     */
     default @Nullable Supplier<byte[]> copiedBlankedSegment(Position after, Erasure erasure) {
         return null;
     }
@@ -156,15 +162,5 @@ public interface ArchiveReader {
      */
     default long lostBefore(Position after) {
         return ArchiveCopy.lostBefore(after, copy(after).next(1).excerpts());
-    }
-
-    /**
-     * Reads the tier's segment for events that are no longer on the local disk, with each event of a block as an excerpt.
-     *
-     * @return a supplier of the bytes of the segment with the next event above a position, ending with an empty array;
-     *     null if {@link #copy} has that event
-     */
-    default @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
-        return null;
     }
 }

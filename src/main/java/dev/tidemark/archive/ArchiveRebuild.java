@@ -195,9 +195,6 @@ public final class ArchiveRebuild implements AutoCloseable {
                         ArchiveException.Kind.DAMAGED, "behind event " + last + " stands something that is no excerpt");
             }
             at += length;
-            if (loaded.block() != null) {
-                useBlocks();
-            }
             loaded.eachPart(part -> {
                 // An excerpt without events has the key of the event before it. So it is new even if its key equals
                 // `last`.
@@ -207,14 +204,6 @@ public final class ArchiveRebuild implements AutoCloseable {
                 }
             });
         }
-    }
-
-    /**
-     * Lets the new archive have blocks, because the copy has some. Old releases can't read blocks. A copy without
-     * blocks gives an archive without them, so any release that can read the copy can read the archive too.
-     */
-    void useBlocks() {
-        archives.writeBlocksWhen(() -> true);
     }
 
     private void takeNew(Excerpt excerpt) {

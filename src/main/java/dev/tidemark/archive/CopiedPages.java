@@ -77,16 +77,6 @@ public final class CopiedPages {
                 && first.generation() != own.number();
     }
 
-    /** True if one of the excerpts is a compressed block of events. */
-    public static boolean hasBlocks(byte[] excerpts) {
-        Excerpt excerpt = new Excerpt();
-        int at = 0;
-        while (at >= 0 && excerpt.block() == null) {
-            at = load(excerpt, excerpts, at);
-        }
-        return at >= 0;
-    }
-
     /** Loads the excerpt at an offset. Returns the offset after it, or -1 if there is no valid excerpt. */
     static int load(Excerpt excerpt, byte[] block, int at) {
         int left = block.length - at;

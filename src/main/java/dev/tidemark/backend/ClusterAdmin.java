@@ -7,7 +7,7 @@ import io.vertx.core.json.JsonObject;
 public interface ClusterAdmin {
     /** The calls to other nodes, by their {@code cluster.url}. A refused connection fails with a {@link java.net.ConnectException}. */
     interface Peers {
-        /** The node's {@link ClusterAdmin#report}; an empty object from a node that is too old for that. */
+        /** The node's {@link ClusterAdmin#report}. */
         Future<JsonObject> report(String url);
 
         /** Calls the node's {@link ClusterAdmin#drainHere}. */

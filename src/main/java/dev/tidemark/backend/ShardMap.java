@@ -15,7 +15,4 @@ public interface ShardMap extends ShardLocations {
     /** The address for clients of the node that serves a shard now, as in {@code Tidemark-Owner}; null if it isn't known. */
     @Nullable
     String clientUrl(int shard);
-
-    /** True if every living node takes requests that appends share. */
-    boolean allTakeParts();
 }

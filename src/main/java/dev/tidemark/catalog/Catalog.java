@@ -1,6 +1,5 @@
 package dev.tidemark.catalog;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
@@ -21,7 +20,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -41,11 +39,7 @@ public final class Catalog {
     private static final Logger LOG = LoggerFactory.getLogger(Catalog.class);
 
     private final RecordStore store;
-    private final FormatGate formats;
-    /** The highest format that this catalog has begun. */
-    private final AtomicInteger begun = new AtomicInteger(1);
 
-    private volatile Room room = (record, ofNew) -> Future.succeededFuture();
     private volatile Supplier<Future<Void>> mayCreate = Future::succeededFuture;
     private final SettingRules rules;
     private final List<StreamRule> byName;
@@ -65,7 +59,6 @@ public final class Catalog {
      */
     public Catalog(
             RecordStore store,
-            FormatGate formats,
             StreamSettings defaults,
             List<StreamRule> byName,
             long lastLoss,
@@ -75,7 +68,6 @@ public final class Catalog {
         this.byName = byName;
         this.lastLoss = lastLoss;
         this.store = store;
-        this.formats = formats;
         this.clock = clock;
         this.random = random;
         rules = new SettingRules(defaults);
@@ -161,41 +153,12 @@ public final class Catalog {
     }
 
     public Future<Void> create(CatalogEntry draft) {
-        return mayCreate
-                .get()
-                .compose(allowed -> admit(draft.record, draft.settings))
-                .compose(admitted -> store.create(draft));
+        return mayCreate.get().compose(allowed -> store.create(draft));
     }
 
     /** Sets a check before each creation, whose failure is the refusal. */
     public void checkCreationsWith(Supplier<Future<Void>> check) {
         mayCreate = check;
-    }
-
-    /** Finds out if the disk would refuse a record. */
-    public interface Room {
-        /**
-         * Fails with the {@link Problem} that the write would get.
-         *
-         * @param ofNew the settings if the stream is being created; otherwise null
-         */
-        Future<?> check(StreamRecord record, @Nullable StreamSettings ofNew);
-    }
-
-    /** Sets the check that keeps a record which the disk refuses from beginning a format. */
-    public void checkRoomWith(Room check) {
-        room = check;
-    }
-
-    /** @param ofNew the settings if the stream is being created; otherwise null */
-    private Future<Void> admit(StreamRecord record, @Nullable StreamSettings ofNew) {
-        int format = record.storedFormat();
-        if (format <= begun.get()) {
-            return format == 1 ? Future.succeededFuture() : formats.begin(format);
-        }
-        return room.check(record, ofNew)
-                .compose(fits -> formats.begin(format))
-                .onSuccess(marked -> begun.accumulateAndGet(format, Math::max));
     }
 
     /**
@@ -213,8 +176,8 @@ public final class Catalog {
         Map<Setting, Object> chosen = rules.merge(stream.id(), stream.record.settings(), changes);
         StreamSettings settings = rules.checked(stream.id(), chosen);
         stream.settings.checkChange(settings);
-        return admit(stream.record.with(chosen, adoption, clock.wallMs()), null)
-                .compose(admitted -> prepare.apply(settings))
+        return Future.succeededFuture(settings)
+                .compose(prepare)
                 .compose(prepared -> revise(stream, record -> record.with(chosen, adoption, clock.wallMs())))
                 .map(stored -> {
                     stream.settings = settings;
@@ -231,9 +194,8 @@ public final class Catalog {
         }
         return revise(
                         stream,
-                        record -> record.with(
-                                        rules.merge(record.id(), record.settings(), changes), null, clock.wallMs())
-                                .withEventsFormat(StoredFormat.COLLECTIONS))
+                        record ->
+                                record.with(rules.merge(record.id(), record.settings(), changes), null, clock.wallMs()))
                 .onSuccess(stored -> stream.settings = stream.settings.with(changes));
     }
 
@@ -252,7 +214,7 @@ public final class Catalog {
             StreamRecord next = change.apply(stream.record);
             return next.equals(stream.record)
                     ? Future.succeededFuture()
-                    : admit(next, null).compose(admitted -> store.replace(next)).map(stored -> {
+                    : store.replace(next).map(stored -> {
                         stream.record = next;
                         onRevised.accept(next.id());
                         return null;

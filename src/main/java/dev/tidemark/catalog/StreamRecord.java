@@ -1,7 +1,6 @@
 package dev.tidemark.catalog;
 
 import dev.tidemark.event.Erasure;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -10,11 +9,14 @@ import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * All that is stored about a stream besides its events. {@link RecordText} writes and reads it.
  *
- * <p>A new attribute is a component here, and a field in {@link Builder} and in {@link RecordText}. An older server drops an unknown attribute when it writes
- * the record. If that does harm, the attribute counts in {@link #storedFormat} too.
+ * <p>A new attribute is a component here, and a field in {@link Builder} and in {@link RecordText}. The previous release drops an unknown
+ * attribute when it writes the record. If that does harm, the attribute needs a new {@link dev.tidemark.event.StoredFormat}.
  *
  * @param id name and generation
  * @param settings settings that were chosen for this stream; the others follow the configuration's defaults. {@code stripes} and {@code roll} are always there
@@ -36,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param life null until the stream gets a lifetime, or is about to be finished
  * @param afterLoss the mark of the last loss that the shard had suspected before this stream's creation; 0 if there was none. That loss doesn't affect this
  *     stream. Timestamps couldn't show that, because clocks and ids may be ahead
- * @param eventsFormat the {@link StoredFormat} that the events need, such as those of a journal; 0 if the rest of the record determines the format
+ * @param eventsFormat a stored number that only {@link #mayEnd}, {@link #isSequenced} and {@link #withPieces} interpret; usually 0
  * @param losses the newest one of each stripe that has had any, in the order of the stripes
  * @param replaces true if an earlier stream of this name is known to be deleted
  * @param collected the prefix of a collection that has ended, and so lacks the setting {@code collect}; otherwise null
@@ -60,6 +62,22 @@ public record StreamRecord(
     /** Most individually erased events that a young stream may have, because each of its folds repeats the record. */
     private static final int YOUNG_SINGLES_MAX = 64;
 
+    // Values of eventsFormat. Each includes the meaning of the lower ones, and stored records also have values between
+    // and above them.
+    private static final int MAY_END = 5;
+    private static final int PIECES = 8;
+    private static final int SEQUENCED = 9;
+
+    /** A stream with one of these settings counts as one that {@link #mayEnd}. Its finish may be stored without a {@link Life}. */
+    private static final Set<Setting> ENDING = EnumSet.of(
+            Setting.FINISH_AFTER_IDLE,
+            Setting.EXPIRE_AFTER,
+            Setting.EXPIRE_FROM,
+            Setting.EXPIRE_AT,
+            Setting.CONTENT_TYPE,
+            Setting.COLLECT,
+            Setting.EVENT_MAX_AGE);
+
     public StreamRecord {
         settings = Map.copyOf(settings);
         losses = List.copyOf(losses);
@@ -78,8 +96,7 @@ public record StreamRecord(
      *
      * @param fromMs {@code expire_after} begins no earlier: the last change of a lifetime, or a time after the last import or read
      * @param keyGoneMs time since which the key of an adopted stream is known to be gone; 0 if it isn't
-     * @param idleFromMs the same as {@code fromMs} without reads, for {@code finish_after_idle}; 0 if there is no difference. An older server drops it, and
-     *     finishes later
+     * @param idleFromMs the same as {@code fromMs} without reads, for {@code finish_after_idle}; 0 if there is no difference
      */
     public record Life(long fromMs, long keyGoneMs, long idleFromMs) {
         /** Stands for the time of creation, so that many streams have the same attributes. */
@@ -182,8 +199,17 @@ public record StreamRecord(
         return other.equals(life) ? this : revised(next -> next.life = other);
     }
 
-    /** The next revision, whose events may have a newer format; this one if they may already. */
-    public StreamRecord withEventsFormat(int format) {
+    /** The next revision, whose events may have a {@code Stream-Seq}; this one if they may already. */
+    public StreamRecord withSequence() {
+        return withEventsFormat(SEQUENCED);
+    }
+
+    /** The next revision of the shared queue's record, whose entries may be pieces; this one if they may already. */
+    public StreamRecord withPieces() {
+        return withEventsFormat(PIECES);
+    }
+
+    private StreamRecord withEventsFormat(int format) {
         return format <= eventsFormat ? this : revised(next -> next.eventsFormat = format);
     }
 
@@ -222,7 +248,7 @@ public record StreamRecord(
         return replaces ? Position.before(createdMs + 1) : Position.ZERO;
     }
 
-    /** The same revision, as an older server would write it. */
+    /** The same revision without its losses. */
     public StreamRecord withoutLosses() {
         return new Builder(this).build(same -> same.losses = List.of());
     }
@@ -334,7 +360,13 @@ public record StreamRecord(
     }
 
     private StreamRecord revised(Consumer<Builder> change) {
-        return new Builder(this).build(change.andThen(next -> next.revision++)).withSourcesOf(this);
+        StreamRecord next = new Builder(this)
+                .build(change.andThen(changed -> changed.revision++))
+                .withSourcesOf(this);
+        // A removed setting must not hide a finish. Members have no finish.
+        return mayEnd() && !next.mayEnd() && membership == null
+                ? new Builder(next).build(same -> same.life = lifeAfter(0, 0, 0))
+                : next;
     }
 
     /** The settings that hold for as long as the stream exists. */
@@ -367,19 +399,18 @@ public record StreamRecord(
         return keyEnds == null ? Position.ZERO : keyEnds.lostThrough;
     }
 
-    /** The oldest {@link StoredFormat} whose servers understand this record. */
-    public int storedFormat() {
-        if (id.name().isShared()) {
-            return Math.max(StoredFormat.SHARED_QUEUE, eventsFormat);
-        }
-        if (id.name().isOfCheckpoints()) {
-            return StoredFormat.COLLECTIONS;
-        }
-        if (erasure.needsRecord()) {
-            return Math.max(StoredFormat.ERASURES, eventsFormat);
-        }
-        int least = life != null ? StoredFormat.LIFETIMES : id.name().isJournal() ? StoredFormat.GROUPS : 1;
-        return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(Math.max(least, eventsFormat), Math::max);
+    /** False if the stream has neither a finish nor a lifetime. An opening then needn't read the archive's newest event. */
+    public boolean mayEnd() {
+        return life != null
+                || eventsFormat >= MAY_END
+                || erasure.needsRecord()
+                || id.name().isOfCheckpoints()
+                || !Collections.disjoint(settings.keySet(), ENDING);
+    }
+
+    /** True if the events may have a {@code Stream-Seq}. */
+    public boolean isSequenced() {
+        return eventsFormat >= SEQUENCED;
     }
 
     /** The components of a record while it is made. */

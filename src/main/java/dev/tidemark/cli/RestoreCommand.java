@@ -2,14 +2,12 @@ package dev.tidemark.cli;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.server.config.ConfigurationLoader;
-import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.backup.BackedUpLimits;
@@ -117,7 +115,7 @@ final class RestoreCommand implements Callable<Integer> {
             }
             if (hasQueue) {
                 terminal.print("streams in the shared queue: " + OfflineRestore.young(data) + "\n");
-                if (streams > 0 && FormatMark.of(store) >= StoredFormat.PIECES) {
+                if (streams > 0) {
                     terminal.note("a stream's line counts only its folder; newer events may be in the shared queue");
                 }
             }

@@ -10,7 +10,6 @@ import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.LineReader;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -18,7 +17,6 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineVerify;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.ClusterTier;
-import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.backup.BackupCheck;
@@ -135,9 +133,6 @@ final class VerifyCommand implements Callable<Integer> {
             if (only != null && verify.isInQueue(only, !hasNoFolder)) {
                 terminal.note("the stream has a part in the shared queue, which is checked as a whole");
                 all.add(StreamName.SHARED_QUEUE);
-            } else if (hasNoFolder && !verify.hasPieces() && verify.streams().contains(StreamName.SHARED_QUEUE)) {
-                noteQueue();
-                all.add(0, StreamName.SHARED_QUEUE);
             } else if (only != null && hasNoFolder) {
                 throw CommandFailure.refused("there is no stream '" + Problem.quote(only) + "' in " + directory);
             }
@@ -218,7 +213,7 @@ final class VerifyCommand implements Callable<Integer> {
         }
         if (stream != null && queues > before) {
             noteQueue();
-        } else if (stream != null && FormatMark.of(store) >= StoredFormat.PIECES) {
+        } else if (stream != null) {
             int unused = check.run(StreamName.SHARED_QUEUE.value(), this::checked);
             if (queues > before) {
                 terminal.note("the stream may have newer events in the shared queue, which is checked as a whole");

@@ -1,7 +1,6 @@
 package dev.tidemark.cluster;
 
 import dev.tidemark.cluster.init.InitMarker;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.TierContents;
@@ -45,12 +44,6 @@ public final class ClusterIdentity {
     /** The tier's claims, by the names of their objects. */
     private final Map<String, Claim> claims = new HashMap<>();
 
-    /**
-     * The stored format with which the cluster began: the highest {@code began_with} of the claims. It is 1 if no claim
-     * has that field, as in a cluster that an older release has created.
-     */
-    private int beganWithInClaims = 1;
-
     /** The limits in the tier's claims. Those of release 0.7.0 and before have none. */
     private final List<DefaultLimits> limits = new ArrayList<>();
     /** This node's settings, with the id that Redis has. */
@@ -61,9 +54,6 @@ public final class ClusterIdentity {
      * yet.
      */
     private final boolean hasInitMarker;
-
-    /** True if the tier was restored from a backup. For {@link #beganWith}, such a cluster counts as a new one. */
-    private final boolean isRestored;
 
     /** The cluster's id; empty if this node must create a new one. */
     private final String id;
@@ -90,7 +80,6 @@ public final class ClusterIdentity {
         this.node = node;
         InitMarker marker = readAgainIfChanged();
         hasInitMarker = marker != null;
-        isRestored = marker != null && marker.isOfBackup();
         // Find the cluster by the id in Redis. If Redis has none, find it by Redis's address.
         id = claims.values().stream()
                 .filter(claim -> node.id.isEmpty() ? claim.redis.equals(node.redis) : claim.id.equals(node.id))
@@ -140,7 +129,6 @@ public final class ClusterIdentity {
             } else {
                 JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
                         .toJsonObject();
-                beganWithInClaims = Math.max(beganWithInClaims, json.getInteger("began_with", 1));
                 if (json.getValue("defaults") instanceof JsonObject defaults) {
                     limits.add(DefaultLimits.parse(defaults));
                 }
@@ -172,22 +160,6 @@ public final class ClusterIdentity {
         }
     }
 
-    /**
-     * Returns the {@link StoredFormat} that the cluster had from its beginning. It decides which features are on by
-     * default.
-     *
-     * <p>A feature that writes a newer format locks older releases out, so that an operator can't return to them. Such
-     * a feature is therefore on by default only if the cluster began with its format, and so never ran on those
-     * releases.
-     *
-     * <p>A new or restored cluster begins with {@link StoredFormat#LONG_FILES}, the newest format on which a default
-     * depends. Any other cluster has the value in its claims.
-     */
-    public int beganWith() {
-        boolean isNew = claims.isEmpty() && (!hasInitMarker || isRestored);
-        return isNew ? StoredFormat.LONG_FILES : beganWithInClaims;
-    }
-
     /** Throws if the node's limits would remove events that the cluster keeps. */
     public void admit(DefaultLimits ofNode) {
         DefaultLimits inForce = DefaultLimits.inForce(limits);
@@ -209,9 +181,6 @@ public final class ClusterIdentity {
         if (!claims.containsValue(new Claim(ours, node.name, node.shards, node.redis)) || !after.equals(before)) {
             JsonObject json = JsonObject.of("id", ours, "name", node.name, "shards", node.shards, "redis", node.redis);
             json.put("defaults", after.toJson());
-            if (beganWith() > 1) {
-                json.put("began_with", beganWith());
-            }
             store.putText(FOLDER + UUID.randomUUID() + ".json", json + "\n", data.resolve("cluster.part"));
         }
         // A new id was made, so any other claims are of a Redis that the operator has replaced.

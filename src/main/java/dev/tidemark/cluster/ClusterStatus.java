@@ -242,11 +242,7 @@ final class ClusterStatus {
 
     /** The reason why a node can't receive the request to begin or end a drain. */
     static String whyUnreachable(NodeStatus node) {
-        return switch (node.contact()) {
-            case REPORTED -> "";
-            case OLDER -> "its version has no drain; stop it with SIGTERM, which also moves its shards";
-            case ENDED, SILENT -> node.fault();
-        };
+        return node.contact() == NodeStatus.Contact.REPORTED ? "" : node.fault();
     }
 
     /**

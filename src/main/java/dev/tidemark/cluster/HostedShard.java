@@ -1,7 +1,6 @@
 package dev.tidemark.cluster;
 
 import dev.tidemark.archive.data.DataDirectory;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.DataLock;
 import dev.tidemark.shard.Machine;
@@ -91,11 +90,11 @@ public final class HostedShard {
      *
      * @param doubted true if Redis may have lost events that the previous owner acknowledged
      */
-    public Future<Void> start(boolean doubted, FormatGate formats) {
+    public Future<Void> start(boolean doubted) {
         // finish() stores this owner's epoch in Redis. That overwrites evidence: an epoch in Redis below the tier's
         // shows that Redis has lost an owner's events. So finish() comes last. If the start fails earlier, the next
         // owner still finds that loss.
-        return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted, formats))
+        return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted))
                 .compose(state -> Shard.start(machine, options, state, steps))
                 .compose(shard -> takeOver.finish().map(shard))
                 .map(shard -> {

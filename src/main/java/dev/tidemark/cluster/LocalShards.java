@@ -2,7 +2,6 @@ package dev.tidemark.cluster;
 
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.Health;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.read.Reads;
 import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
@@ -92,7 +91,6 @@ public final class LocalShards implements ShardHost {
 
     private final Vertx vertx;
     private final Settings settings;
-    private final FormatGate formats;
     private final Machine machine;
     private final Clock clock;
 
@@ -131,9 +129,8 @@ public final class LocalShards implements ShardHost {
      * @param data the directory of the node
      * @param count number of shards in the cluster
      */
-    public LocalShards(Machine machine, Path data, int count, Settings settings, FormatGate formats) {
+    public LocalShards(Machine machine, Path data, int count, Settings settings) {
         this.machine = machine;
-        this.formats = formats;
         vertx = machine.vertx();
         this.settings = settings;
         clock = machine.clock();
@@ -381,7 +378,7 @@ public final class LocalShards implements ShardHost {
         return CallerContext.of(vertx)
                 .here(shard.prepared)
                 .transform(ended -> vertx.deployVerticle(shard))
-                .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted, formats))))
+                .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted))))
                 .andThen((ready, failure) -> {
                     if (failure != null && shard.server.hasLeftPrimary()) {
                         onOutdatedPrimary.add(number);

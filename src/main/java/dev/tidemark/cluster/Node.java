@@ -327,7 +327,6 @@ public final class Node implements ShardMap {
     /** Builds this node's line from its current state. */
     private NodeLine line() {
         boolean accepting = !leaving && !yieldsShards() && !hosted.failedLately();
-        // The literal true is takesParts: this version accepts forwarded requests that carry several appends.
         return new NodeLine(
                 options.url(),
                 accepting,
@@ -340,9 +339,9 @@ public final class Node implements ShardMap {
                 suspectedLosses.own(),
                 clientUrl,
                 phase(),
-                true,
                 Math.min(options.deadAfterMs(), NodeLine.SILENCE_MS_MAX),
-                hosted.waiting());
+                hosted.waiting(),
+                NodeLine.CALLS);
     }
 
     private NodeLine.Phase phase() {
@@ -678,14 +677,6 @@ public final class Node implements ShardMap {
         return failedStart;
     }
 
-    /**
-     * Checks that the cluster may begin to store a format: all living nodes read it, and they serve all shards.
-     * Otherwise throws a {@code Problem} that names the obstacle.
-     */
-    public void requireFormat(int format) {
-        snapshot.requireFormat(format);
-    }
-
     /** True if each shard has a server, as far as this node knows. */
     public boolean areServed() {
         return IntStream.range(0, shards()).allMatch(shard -> url(shard) != null);
@@ -738,16 +729,6 @@ public final class Node implements ShardMap {
     @Override
     public boolean isHere(int shard) {
         return snapshot.here().contains(shard);
-    }
-
-    @Override
-    public boolean allTakeParts() {
-        return snapshot.allTakeParts();
-    }
-
-    @Override
-    public boolean takesCalls(int shard) {
-        return snapshot.takesCalls(shard);
     }
 
     @Override

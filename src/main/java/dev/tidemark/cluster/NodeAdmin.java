@@ -8,14 +8,18 @@ import dev.tidemark.cluster.NodeStatus.Contact;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.SystemErrors;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.ObjectStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -40,7 +44,7 @@ public final class NodeAdmin implements ClusterAdmin {
     private final Node node;
     private final Map<Integer, Backend> served;
     private final Health health;
-    private final ClusterFormat format;
+    private final Callable<ObjectStore> tier;
     private final WorkerExecutor tierWorker;
 
     /**
@@ -51,13 +55,18 @@ public final class NodeAdmin implements ClusterAdmin {
 
     /** @param served a live view of the shards that this node serves */
     public NodeAdmin(
-            Vertx vertx, Names names, Node node, Map<Integer, Backend> served, Health health, ClusterFormat format) {
+            Vertx vertx,
+            Names names,
+            Node node,
+            Map<Integer, Backend> served,
+            Health health,
+            Callable<ObjectStore> tier) {
         this.vertx = vertx;
         this.names = names;
         this.node = node;
         this.served = served;
         this.health = health;
-        this.format = format;
+        this.tier = tier;
         callers = CallerContext.of(vertx);
         tierWorker = vertx.createSharedWorkerExecutor("tidemark-tier-look", 1, 1, TimeUnit.HOURS);
     }
@@ -68,7 +77,7 @@ public final class NodeAdmin implements ClusterAdmin {
     }
 
     private Future<ClusterStatus> gather(Peers peers) {
-        Future<TierCheck> tier = checkTier();
+        Future<TierCheck> check = checkTier();
         return callers.here(node.view()).compose(view -> {
             List<Future<NodeStatus>> asked = view.members().stream()
                     .map(member -> ask(
@@ -77,19 +86,13 @@ public final class NodeAdmin implements ClusterAdmin {
                                     ? report()
                                     : peers.report(member.line().url())))
                     .toList();
-            return Future.all(asked).compose(all -> tier.map(checked -> new ClusterStatus(view, all.list(), checked)));
+            return Future.all(asked).compose(all -> check.map(checked -> new ClusterStatus(view, all.list(), checked)));
         });
     }
 
-    /**
-     * Classifies a node by its response. An empty one comes from an older version, and another id from a new process at
-     * that address.
-     */
+    /** Classifies a node by its response. Another id comes from a new process at that address. */
     private static Future<NodeStatus> ask(ClusterView.NodeEntry member, Future<JsonObject> response) {
         return response.map(json -> {
-                    if (json.isEmpty()) {
-                        return new NodeStatus(member, member.isDead() ? Contact.ENDED : Contact.OLDER, null);
-                    }
                     NodeReport report = NodeReport.of(json);
                     return report.id().equals(member.id())
                             ? new NodeStatus(member, Contact.REPORTED, report)
@@ -101,7 +104,7 @@ public final class NodeAdmin implements ClusterAdmin {
 
     private synchronized Future<TierCheck> checkTier() {
         if (lastTierCheck.isComplete()) {
-            lastTierCheck = tierWorker.executeBlocking(format::stored);
+            lastTierCheck = tierWorker.executeBlocking(() -> formatOf(tier.call()));
         }
         return callers.here(lastTierCheck)
                 .timeout(TIER_MS, TimeUnit.MILLISECONDS)
@@ -111,6 +114,13 @@ public final class NodeAdmin implements ClusterAdmin {
                         failure instanceof TimeoutException
                                 ? "no response for " + TIER_MS / 1_000 + " s"
                                 : String.valueOf(failure.getMessage())));
+    }
+
+    private static int formatOf(ObjectStore tier) throws IOException {
+        if (tier.list("cluster/").isEmpty()) {
+            throw new IOException("the tier is empty: perhaps its disk isn't mounted");
+        }
+        return FormatMark.of(tier);
     }
 
     @Override

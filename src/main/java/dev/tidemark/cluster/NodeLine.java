@@ -35,9 +35,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code doubts=0:3,4:1} for the shards in which it suspects a loss; see {@link SuspectedLosses}
  *   <li>{@code clients=URL} for its address for clients
  *   <li>{@code phase=DRAINING} for its {@link Phase}, unless that is {@code SERVING}
- *   <li>{@code parts=1} if it accepts requests that carry several appends
+ *   <li>{@code parts=1}, without which a node of 0.7.0 would stop clients from sharing requests
  *   <li>{@code silence=500} for {@code silenceMs}, unless that is {@link #SILENCE_MS_MAX}
  *   <li>{@code waiting=0:3} for the shards that wait for the tier
+ *   <li>{@code calls=1} for {@link #CALLS}; 0 if the field is missing
  * </ul>
  *
  * @param silenceMs time without a heartbeat after which the leases of this node's shards have ended. Other nodes wait
@@ -55,11 +56,14 @@ record NodeLine(
         SortedMap<Integer, Long> doubts,
         @Nullable String clientUrl,
         Phase phase,
-        boolean takesParts,
         long silenceMs,
-        SortedMap<Integer, Long> waiting) {
+        SortedMap<Integer, Long> waiting,
+        int calls) {
 
-    /** The silence that outlasts the longest lease. It also applies to older versions, whose lines have no value. */
+    /** The version of the calls between nodes. A joining node needn't ask a node with this one for its release. */
+    static final int CALLS = 1;
+
+    /** The silence that outlasts the longest lease. */
     static final long SILENCE_MS_MAX = 2_500;
 
     /** The stage of a node between its start and its stop. */
@@ -74,8 +78,8 @@ record NodeLine(
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
     private static final Pattern TEXT = Pattern.compile("\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " "
             + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: format=(\\d{1,9}))?(?: doubts=" + LIST + ")?"
-            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?( parts=1)?(?: silence=(\\d{1,9}))?"
-            + "(?: waiting=" + LIST + ")?(?: .*)?");
+            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?(?: parts=1)?(?: silence=(\\d{1,9}))?"
+            + "(?: waiting=" + LIST + ")?(?: calls=(\\d{1,9}))?(?: .*)?");
 
     /** Stands for a line that this version can't parse: a node that has no shards and accepts none. */
     private static final NodeLine UNREADABLE = new NodeLine(
@@ -90,9 +94,9 @@ record NodeLine(
             new TreeMap<>(),
             null,
             Phase.SERVING,
-            false,
             SILENCE_MS_MAX,
-            new TreeMap<>());
+            new TreeMap<>(),
+            0);
 
     /** A shard that its owner will hand over as soon as the target is prepared. */
     record Offer(int shard, String target) {}
@@ -113,9 +117,9 @@ record NodeLine(
                         shards(parts.group(10) == null ? "-" : parts.group(10)),
                         parts.group(11),
                         parts.group(12) == null ? Phase.SERVING : Phase.valueOf(parts.group(12)),
-                        parts.group(13) != null,
-                        parts.group(14) == null ? SILENCE_MS_MAX : Long.parseLong(parts.group(14)),
-                        shards(parts.group(15) == null ? "-" : parts.group(15)))
+                        parts.group(13) == null ? SILENCE_MS_MAX : Long.parseLong(parts.group(13)),
+                        shards(parts.group(14) == null ? "-" : parts.group(14)),
+                        parts.group(15) == null ? 0 : Integer.parseInt(parts.group(15)))
                 : UNREADABLE;
     }
 
@@ -150,9 +154,9 @@ record NodeLine(
                         offer == null ? "-" : offer.shard + ">" + offer.target)
                 + (fit ? "" : " unfit") + " format=" + format + (doubts.isEmpty() ? "" : " doubts=" + text(doubts))
                 + (clientUrl == null ? "" : " clients=" + clientUrl)
-                + (phase == Phase.SERVING ? "" : " phase=" + phase) + (takesParts ? " parts=1" : "")
+                + (phase == Phase.SERVING ? "" : " phase=" + phase) + " parts=1"
                 + (silenceMs == SILENCE_MS_MAX ? "" : " silence=" + silenceMs)
-                + (waiting.isEmpty() ? "" : " waiting=" + text(waiting));
+                + (waiting.isEmpty() ? "" : " waiting=" + text(waiting)) + " calls=" + calls;
     }
 
     /** The number of a line's heartbeat; 0 if the line has none. */
@@ -167,14 +171,6 @@ record NodeLine(
     /** True if two lines differ only in the number of the heartbeat. */
     static boolean saySame(String one, String other) {
         return one.substring(one.indexOf(' ') + 1).equals(other.substring(other.indexOf(' ') + 1));
-    }
-
-    /**
-     * True if the node accepts calls over a <i>link</i>, the connection that all calls from one node to another share.
-     * Links came with the version that brought format 2.
-     */
-    boolean takesCalls() {
-        return format >= 2;
     }
 
     /**

@@ -1,10 +1,8 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.event.StoredFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -12,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The failure detector. Each node rewrites its line in the cluster's table with every heartbeat, under a rising number.
- * This class compares the lines from one reading of the table to the next, and finds out three things.
+ * This class compares the lines from one reading of the table to the next, and finds out two things.
  *
  * <p><b>Which nodes are dead.</b> A node is <i>silent</i> while its line doesn't change. After a short silence, its
  * port is <i>probed</i> with a TCP connection. The node is dead after {@code cluster.dead_after}. A slow node gets more
@@ -21,10 +19,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>If Redis has gone back</b> to older data, after a restart or failover. A heartbeat number then falls, or a line
  * vanishes. Events may be lost too, which {@link SuspectedLosses} works out from this.
- *
- * <p><b>Which dead nodes may wake up.</b> A <i>sleeper</i> is a dead node of an older version whose process may only be
- * paused. The cluster must not begin a stored format that a sleeper can't read, so its port is still probed.
- *
  * <p>All silence is measured in <em>watched time</em>, which stands still while Redis doesn't respond to this node. So
  * no node counts as dead because Redis was unreachable, or because this process was paused. Owned by the node's event
  * loop.
@@ -36,12 +30,6 @@ final class NodeLiveness {
     private static final long REFUSALS_APART_MS = 50;
     /** Silence after which the line of a dead node is removed. */
     private static final long REMOVED_MS = 60_000;
-
-    /**
-     * Pause between two probes of a sleeper. A paused process accepts no connection itself, so each one stays in the
-     * accept queue of its port, which is finite.
-     */
-    private static final long SLEEPER_PROBE_MS = 2_000;
 
     /**
      * Number of new lines after which another node has published its suspected losses. It notices that Redis has gone
@@ -115,12 +103,6 @@ final class NodeLiveness {
         /** True if a second connection was refused, at least {@link #REFUSALS_APART_MS} after the first. */
         private boolean refusedTwice;
 
-        // For a sleeper: the time of the last probe, the time at which its port last accepted a connection, and true
-        // once the port has refused one, so that the process has ended.
-        private long probedMs = Long.MIN_VALUE / 2;
-        private long acceptedMs = Long.MIN_VALUE / 2;
-        private boolean ended;
-
         Seen(String text, NodeLine line, @Nullable Seen before) {
             this.text = text;
             this.line = line;
@@ -170,10 +152,10 @@ final class NodeLiveness {
                         && !lines.containsKey(node.getKey())
                         && node.getValue().line.accepting());
         nodes.forEach((node, seen) -> {
-            // A line that vanishes shows that Redis has gone back to older data. But nodes of older versions remove
-            // lines without listing them, in two cases that must not count.
-            // They remove their own line when they leave; that line accepts no shards. And they remove the lines of
-            // long dead nodes; such a node is dead here too, or was never seen to change.
+            // A line that vanishes shows that Redis has gone back to older data. But the list of removed lines is
+            // short,
+            // so two cases must not count. A node removes its own line when it leaves; that line accepts no shards. And
+            // the lines of long dead nodes are removed; such a node is dead here too, or was never seen to change.
             if (!lines.containsKey(node)
                     && seen.hasChanged
                     && !seen.missing
@@ -354,54 +336,10 @@ final class NodeLiveness {
         return seen != null && seen.refusedMs != Long.MAX_VALUE;
     }
 
-    /**
-     * Lists the sleepers. Such a node is dead, and doesn't read the newest stored format. Nothing shows that its
-     * process has ended: its port wasn't found closed, and no other node has its address now.
-     */
-    Map<String, NodeLine> sleepers() {
-        Map<String, NodeLine> sleepers = new TreeMap<>();
-        nodes.forEach((node, seen) -> {
-            boolean isOlder = seen.line.format() < StoredFormat.newest()
-                    && !seen.line.url().isEmpty();
-            if (isOlder
-                    && isDead(node)
-                    && !seen.refusedTwice
-                    && !seen.ended
-                    && present().values().stream().noneMatch(line -> line.url().equals(seen.line.url()))) {
-                sleepers.put(node, seen.line);
-            }
-        });
-        return sleepers;
-    }
-
-    /** Lists the sleepers that should be probed now, and records the time. */
-    List<String> sleepersToAsk() {
-        List<String> due = new ArrayList<>();
-        for (String node : sleepers().keySet()) {
-            Seen seen = Objects.requireNonNull(nodes.get(node));
-            if (watchedMs - seen.probedMs >= SLEEPER_PROBE_MS) {
-                seen.probedMs = watchedMs;
-                due.add(node);
-            }
-        }
-        return due;
-    }
-
-    /** Records that a sleeper's port has accepted or refused a connection. */
-    void sleeperProbed(String node, boolean accepted) {
-        Seen seen = nodes.get(node);
-        if (seen != null) {
-            seen.acceptedMs = accepted ? watchedMs : seen.acceptedMs;
-            seen.ended |= !accepted;
-        }
-    }
-
     /** Lists the nodes that have been dead for so long that their lines can be removed. */
     List<String> removable() {
-        // A sleeper whose port has accepted a connection lately keeps its line, because it may still wake up.
         return nodes.entrySet().stream()
                 .filter(node -> isDead(node.getKey()) && silentMs(node.getValue()) >= REMOVED_MS)
-                .filter(node -> watchedMs - node.getValue().acceptedMs >= REMOVED_MS)
                 .map(Map.Entry::getKey)
                 .toList();
     }

@@ -19,8 +19,6 @@ record NodeStatus(
     /** The result of asking the node for a report. */
     enum Contact {
         REPORTED,
-        /** The node responds, but its version has no reports. */
-        OLDER,
         /** The node's port refuses connections, or belongs to another node by now. */
         ENDED,
         /** The request has failed in any other way, for example by a timeout. */

@@ -13,31 +13,11 @@ public interface Probe {
     /** True if the address refuses a connection; false if it accepts one, or doesn't respond. */
     Future<Boolean> refuses(String url);
 
-    /**
-     * True if the address accepts a connection, as that of a paused process does; false if it refuses one. Fails if it
-     * doesn't respond.
-     */
-    default Future<Boolean> accepts(String url) {
-        return refuses(url).map(refuses -> !refuses);
-    }
-
     /** Returns a probe that opens a TCP connection, and closes it at once. */
     static Probe tcp(Vertx vertx) {
         NetClient client = vertx.createNetClient(new NetClientOptions().setConnectTimeout(500));
-        return new Probe() {
-            @Override
-            public Future<Boolean> refuses(String url) {
-                return accepts(url).map(accepts -> !accepts).otherwise(false);
-            }
-
-            @Override
-            public Future<Boolean> accepts(String url) {
-                return client.connect(URI.create(url).getPort(), URI.create(url).getHost())
-                        .compose(socket -> socket.close().map(true))
-                        .recover(error -> SystemErrors.isRefusedConnection(error)
-                                ? Future.succeededFuture(false)
-                                : Future.failedFuture(error));
-            }
-        };
+        return url -> client.connect(URI.create(url).getPort(), URI.create(url).getHost())
+                .compose(socket -> socket.close().map(false))
+                .otherwise(SystemErrors::isRefusedConnection);
     }
 }

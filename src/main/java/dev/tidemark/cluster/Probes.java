@@ -10,8 +10,7 @@ import java.util.function.LongSupplier;
  */
 record Probes(NodeLiveness liveness, Probe probe, EventLoop loop, LongSupplier nowMs) {
     /**
-     * Probes the nodes that have just fallen silent. Also probes the <i>sleepers</i>: dead nodes of an older version,
-     * whose processes may only be paused.
+     * Probes the nodes that have just fallen silent.
      *
      * @param refused runs each time that the port of a silent node refuses a connection
      */
@@ -24,9 +23,6 @@ record Probes(NodeLiveness liveness, Probe probe, EventLoop loop, LongSupplier n
                             refused.run();
                         }
                     }));
-        }
-        for (String node : liveness.sleepersToAsk()) {
-            probe.accepts(url(node)).onSuccess(accepts -> loop.post(() -> liveness.sleeperProbed(node, accepts)));
         }
     }
 

@@ -16,7 +16,7 @@
  * decisions. {@code NodeLiveness} detects dead nodes, {@code Owners} tracks the shards, and {@code Placement} balances them.
  * {@code ShardLifecycles} has the life cycles of this node's servers, and {@code LocalShards} and {@code HostedShard} run
  * them. {@code NodeStreams} routes requests. {@code NodeAdmin} and {@code ClusterStatus} serve operators. {@code
- * ClusterIdentity}, {@code ClusterFormat} and {@code init} concern the cluster's stored data.
+ * ClusterIdentity}, {@code OlderNodes} and {@code init} concern the cluster's stored data.
  *
  * <p><b>Invariants.</b> The highest epoch that a node has seen wins, even if Redis loses the table. A node starts no
  * epoch of a shard twice, and each epoch has a new directory. No node counts as dead because Redis was unreachable, or

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The causes of refused appends, as the log names them. A problem may come from another node, also of an older release, so only its kind
+ * The causes of refused appends, as the log names them. A problem may come from another node, so only its kind
  * and its text can show the cause. The first cause that has one of its phrases in the text counts.
  */
 public enum RefusalCause {

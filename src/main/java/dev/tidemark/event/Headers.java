@@ -43,7 +43,7 @@ public final class Headers {
         return bytes(type) > 0;
     }
 
-    /** True if any of the events has headers, which need {@link StoredFormat#HEADERS}. */
+    /** True if any of the events has headers. */
     public static boolean areIn(List<NewEvent> events) {
         for (int i = 0; i < events.size(); i++) {
             if (areIn(events.get(i).type())) {

@@ -33,15 +33,9 @@ public final class ReservedType {
         return Finish.is(type) || isNotice(type) || isErased(type);
     }
 
-    /** True if an import has a blank or a notice, which need {@link StoredFormat#ERASURES}. */
-    public static boolean areImported(List<NewEvent> events) {
-        return events.get(0).importId() != null
-                && events.stream().anyMatch(event -> isErased(event.type()) || isNotice(event.type()));
-    }
-
     /** The ids of an import's blanks, except those of a collection's copies, which still name their sources. */
     public static List<Position> importedBlanks(List<NewEvent> events) {
-        return !areImported(events)
+        return events.get(0).importId() == null
                 ? List.of()
                 : events.stream()
                         .filter(event -> isErased(event.type())

@@ -1,6 +1,5 @@
 package dev.tidemark.group;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Problem;
@@ -83,22 +82,6 @@ public record GroupSettings(
         return dueAt != null && KeyPath.parse(dueAt).isHeader() ? "due_at" : null;
     }
 
-    /** The oldest {@link StoredFormat} whose servers understand a journal with these settings. */
-    public int storedFormat() {
-        if (settingWithHeader() != null) {
-            return StoredFormat.HEADERS;
-        }
-        if (paused) {
-            return StoredFormat.PAUSED_GROUPS;
-        }
-        if (waitingMax > 0 || delayMs > 0 || dueAt != null) {
-            return StoredFormat.WAITING_JOBS;
-        }
-        return orderKey != null || (filter != null && Filter.parse(filter).usesHasText())
-                ? StoredFormat.ORDER_KEYS
-                : StoredFormat.GROUPS;
-    }
-
     /**
      * Returns these settings with some replaced.
      *
@@ -156,7 +139,7 @@ public record GroupSettings(
         written.put("ordered", ordered);
         written.put("filter", filter);
         written.put("on_gap", stopsAtGap ? "stop" : "continue");
-        // Leave out unset newer settings, because older servers treat an unknown setting in a journal as damage.
+        // The other settings are left out unless they are set.
         if (orderKey != null) {
             written.put(KeyPath.SETTING, orderKey);
         }

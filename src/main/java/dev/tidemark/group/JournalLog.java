@@ -16,12 +16,6 @@ public interface JournalLog {
 
     Future<Reads.Scan> newestFirst();
 
-    /**
-     * Marks the journal with a {@link dev.tidemark.event.StoredFormat}, before its first record in that format. Older
-     * servers then refuse the data, also in backups.
-     */
-    Future<Void> markFormat(int format);
-
     /** Appends all records or none, if the journal still ends at {@code end}. Returns their ids. */
     Future<List<Position>> append(List<byte[]> records, Position end);
 

@@ -1,7 +1,5 @@
 package dev.tidemark.group;
 
-import dev.tidemark.event.StoredFormat;
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
 import java.util.List;
@@ -62,20 +60,7 @@ public record RoutedGroups(Function<StreamName, Groups> shards) implements Group
 
     @Override
     public Future<Settled> settle(GroupId group, Settle settle) {
-        return at(group.stream()).settle(group, settle).recover(failure -> Future.failedFuture(explained(failure)));
-    }
-
-    /**
-     * Turns an older node's failure to parse {@code POSTPONE} into a conflict. Clients would otherwise see a server
-     * error, and repeat the call.
-     */
-    private static Throwable explained(Throwable failure) {
-        return String.valueOf(failure.getMessage()).contains("Verb has no POSTPONE")
-                ? new Problem(
-                        Problem.Kind.CONFLICT,
-                        "postpone needs format " + StoredFormat.WAITING_JOBS
-                                + " of stored data, but an older node has this stream; upgrade that node")
-                : failure;
+        return at(group.stream()).settle(group, settle);
     }
 
     @Override

@@ -126,7 +126,7 @@ final class AppendRoute {
     private void respond(Exchange exchange, AppendResult stored, boolean ids, long beganNs) {
         (stored.ack().equals("live") ? metrics.liveAcks : metrics.archivedAcks).add(clock.monotonicNs() - beganNs);
         if (exchange.request.headers().contains(RequestHeader.PRODUCER_ID)) {
-            ManyRoute.announceParts(exchange, backend);
+            ManyRoute.announceParts(exchange);
         }
         int status = stored.duplicate() ? 200 : 201;
         JsonOut json = exchange.buffer(ids ? stored.ids().size() * (EventId.LENGTH + 3L) : 0);

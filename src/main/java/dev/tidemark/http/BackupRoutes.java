@@ -2,6 +2,7 @@ package dev.tidemark.http;
 
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -58,14 +59,17 @@ final class BackupRoutes {
         Parameters parameters =
                 Parameters.of(exchange.target.query(), List.of("after", "member", "format", JOURNAL, CHECKPOINTS));
         StreamName name = meant(stream, parameters);
-        int format = (int) parameters.number("format", 1, 1, 1_000_000);
+        long format = parameters.number("format", 1, 1, 1_000_000);
+        if (format < StoredFormat.newest()) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    "segments have format " + StoredFormat.newest() + ", and this request reads formats up to " + format
+                            + "; use the backup command of the server's version");
+        }
         String after = parameters.text("after");
         Position from = after == null ? Position.ZERO : position(after);
         exchange.on(
-                MemberRoutes.backendFor(backend, stream, parameters)
-                        .reads()
-                        .copy(name, from)
-                        .map(copy -> copy.inFormat(format)),
+                MemberRoutes.backendFor(backend, stream, parameters).reads().copy(name, from),
                 copy -> exchange.on(next(exchange, copy), first -> {
                     if (first.length == 0) {
                         exchange.empty(204);

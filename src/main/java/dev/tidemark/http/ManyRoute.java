@@ -114,7 +114,7 @@ final class ManyRoute {
                     backend.many()
                             .appendShared(request, loop, backend.spreading() == null ? SERVER_STALL_MS : NODE_STALL_MS),
                     outcomes -> {
-                        announceParts(exchange, backend);
+                        announceParts(exchange);
                         respond(exchange, outcomes, ids, true, beganNs);
                     });
             return;
@@ -129,12 +129,9 @@ final class ManyRoute {
         });
     }
 
-    /** Announces in a header that appends may share requests, if every node accepts such requests. */
-    static void announceParts(Exchange exchange, Backend backend) {
-        Backend.Spreading cluster = backend.spreading();
-        if (cluster == null || cluster.shards().allTakeParts()) {
-            exchange.response.headers().set(TAKES_PARTS, "1");
-        }
+    /** Announces in a header that appends may share requests. */
+    static void announceParts(Exchange exchange) {
+        exchange.response.headers().set(TAKES_PARTS, "1");
     }
 
     private void respond(Exchange exchange, List<PartOutcome> outcomes, boolean ids, boolean shared, long beganNs) {

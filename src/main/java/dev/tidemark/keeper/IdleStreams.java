@@ -96,7 +96,7 @@ public final class IdleStreams {
     /** The age at which archive files leave the disk, and remain only in the tier. */
     private volatile long onDiskMsMax = Units.NONE;
 
-    /** The setting {@code archive.file_bytes}; see {@link #setFileBytes}. */
+    /** See {@link #setFileBytes}. */
     private volatile long fileBytes;
 
     /** Creates the idle streams of a directory, and attaches them to it. At first, all young streams are idle. */
@@ -137,7 +137,7 @@ public final class IdleStreams {
         onDiskMsMax = ageMs;
     }
 
-    /** Sets {@code archive.file_bytes}, which determines where long files end. */
+    /** Sets the size of long files, which determines where they end. */
     public void setFileBytes(long bytes) {
         fileBytes = bytes;
     }

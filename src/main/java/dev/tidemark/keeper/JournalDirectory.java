@@ -86,19 +86,8 @@ public record JournalDirectory(StreamDirectory streams) {
             if (owner == null || !owner.id().equals(stream)) {
                 return Future.failedFuture(Problem.noStream(stream.name()));
             }
-            return streams.ifAppendFits(0, () -> streams.put(journal, Map.of()))
-                    .map(put -> (KeeperStream) put.stream());
+            return streams.put(journal, Map.of()).map(put -> (KeeperStream) put.stream());
         });
-    }
-
-    /**
-     * Notes in a journal's stream record that its events may use the given version of the stored format from now on. A
-     * server that doesn't know that version can then refuse the data instead of misreading it.
-     */
-    public Future<Void> mark(KeeperStream journal, int format) {
-        return journal.entry.record().storedFormat() >= format
-                ? Future.succeededFuture()
-                : streams.beginEventsFormat(journal, format, 0);
     }
 
     /** Deletes the journal of a stream that was just deleted. Never fails: {@link #deleteStrays} tries again. */

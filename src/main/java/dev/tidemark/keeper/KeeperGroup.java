@@ -9,7 +9,6 @@ import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.append.Refusals;
 import dev.tidemark.keeper.memory.MemoryBudget;
@@ -214,13 +213,6 @@ public final class KeeperGroup implements Keepers, Appends, GapImports, FoldCall
                         && clock.monotonicNs() - arrivedNs < (roomMs - ROOM_RETRY_MS) * 1_000_000
                 ? vertx.timer(ROOM_RETRY_MS)
                 : Future.failedFuture(failure);
-    }
-
-    @Override
-    public @Nullable Problem diskRefusal(long bytes) {
-        return memory.hasDiskRoomFor(bytes)
-                ? null
-                : Problem.overloaded(memory.diskTrouble()).with("stored", Problem.Stored.NO.text());
     }
 
     @Override

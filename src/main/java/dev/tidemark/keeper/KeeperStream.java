@@ -5,7 +5,6 @@ import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Finish;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
@@ -281,7 +280,7 @@ public final class KeeperStream implements LiveStream {
     /** True if events may carry a {@code Stream-Seq}, the text by which writers may order their appends. */
     @Override
     public boolean isSequenced() {
-        return entry.record().eventsFormat() >= StoredFormat.DURABLE_STREAMS;
+        return entry.record().isSequenced();
     }
 
     /**

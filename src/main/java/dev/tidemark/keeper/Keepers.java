@@ -1,7 +1,6 @@
 package dev.tidemark.keeper;
 
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.Problem;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -23,11 +22,6 @@ public interface Keepers {
      * @param arrivedNs monotonic time of the request's arrival, from which its wait counts
      */
     Future<Void> awaitRoom(Throwable failure, long arrivedNs);
-
-    /** The error for an append of this size if the disk has no room for it; otherwise null. */
-    default @Nullable Problem diskRefusal(long bytes) {
-        return null;
-    }
 
     /** Applies a stream's new acceptance window: from now on, events are sorted by the times that they claim. */
     Future<Void> openWindow(KeeperStream stream);

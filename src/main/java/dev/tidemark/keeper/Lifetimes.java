@@ -3,10 +3,7 @@ package dev.tidemark.keeper;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
-import dev.tidemark.event.Headers;
 import dev.tidemark.event.NewEvent;
-import dev.tidemark.event.ReservedType;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
@@ -393,21 +390,11 @@ public final class Lifetimes {
      */
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
-        // Older versions can't read headers, or an import's blanks and notices. So the record must name the newer
-        // stored format before the first such event.
-        int format = Headers.areIn(events)
-                ? StoredFormat.HEADERS
-                : ReservedType.areImported(events) ? StoredFormat.ERASURES : 0;
-        if (format > 0 && stream.entry.record().storedFormat() < format) {
-            return streams.beginEventsFormat(stream, format, NewEvent.bytes(events))
-                    .compose(marked -> Objects.requireNonNullElseGet(prepare(stream, events), Future::succeededFuture));
-        }
-        if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {
-            // A finish needs a newer format too. Storing the lifetime's times, unchanged, gives the record that format.
+        if (Finish.ends(events) && !stream.life.mayEnd()) {
+            // An opening looks for a finish only if the record allows one. Storing the lifetime's times, unchanged,
+            // does that.
             Problem refusal = stream.life.refusalOfFinish();
-            return refusal == null
-                    ? streams.ifAppendFits(NewEvent.bytes(events), () -> renewLifetime(stream, 0, 0))
-                    : Future.failedFuture(refusal);
+            return refusal == null ? renewLifetime(stream, 0, 0) : Future.failedFuture(refusal);
         }
         // An imported id doesn't show when it was appended, and neither does an id during a jump of the clock. If the
         // stream has a lifetime, the record must hold that time.

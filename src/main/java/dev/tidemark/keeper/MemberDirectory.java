@@ -50,7 +50,7 @@ public final class MemberDirectory {
 
     /**
      * The record of the stream with that name, without its losses; null if there is none. The losses are left out
-     * because a head compares the texts that its members send back, and older versions drop that attribute.
+     * because a head compares the texts that its members send back, and losses may change at any time.
      */
     public @Nullable StreamRecord record(StreamName name) {
         KeeperStream stream = streams.find(name);

@@ -7,7 +7,6 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -562,19 +561,7 @@ public final class StreamDirectory implements Streams {
     public Future<Void> beginSequence(LiveStream stream) {
         return stream.isSequenced()
                 ? Future.succeededFuture()
-                : beginEventsFormat((KeeperStream) stream, StoredFormat.DURABLE_STREAMS, 0);
-    }
-
-    /** Stores in a stream's record that its events may have a format, before the append of so many bytes. */
-    Future<Void> beginEventsFormat(KeeperStream stream, int format, long bytes) {
-        Supplier<Future<Void>> write = () -> catalog.revise(stream.entry, record -> record.withEventsFormat(format));
-        return stream.record().storedFormat() >= format ? write.get() : ifAppendFits(bytes, write);
-    }
-
-    /** Runs a step that may begin a stored format for an append, unless the disk would refuse that append. */
-    <T> Future<T> ifAppendFits(long bytes, Supplier<Future<T>> step) {
-        Problem refusal = keepers.diskRefusal(bytes);
-        return refusal == null ? step.get() : Future.failedFuture(refusal);
+                : catalog.revise(((KeeperStream) stream).entry, StreamRecord::withSequence);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.tidemark.keeper;
 
 import dev.tidemark.event.Finish;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.CallerContext;
 import io.vertx.core.Future;
@@ -45,12 +44,9 @@ public final class StreamLife {
         finish = last;
     }
 
-    /**
-     * True if the stream may have a finish or a lifetime. The record's stored format shows that, because the format is
-     * raised before either is stored.
-     */
+    /** True if the stream may have a finish or a lifetime. The record shows that before either is stored. */
     public boolean mayEnd() {
-        return stream.record().storedFormat() >= StoredFormat.LIFETIMES;
+        return stream.record().mayEnd();
     }
 
     /**

@@ -8,7 +8,6 @@ import dev.tidemark.runtime.DurationHistogram;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 
 /** Everything that one owner of a shard keeps in Redis, under one prefix. Any thread may call; futures complete on the caller's context. */
 public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, StripeAppender.Connector {
@@ -84,14 +83,8 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** Times of all commands, from the call to Redis's response. */
     DurationHistogram commandTimes();
 
-    /** Lets connections that are made from now on pack batches, whenever {@code allowed} returns true. */
-    void packWhen(BooleanSupplier allowed);
-
-    /**
-     * Like {@link #packWhen}, for batches that are too long for one entry per event. Until {@code allowed} returns true, the longest batches get a retryable
-     * error.
-     */
-    default void packLongWhen(BooleanSupplier allowed) {}
+    /** Chooses the batches that connections pack, if they are made from now on. */
+    void pack(Packing packing);
 
     // ---- keys and records of streams
 

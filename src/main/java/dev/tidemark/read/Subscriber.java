@@ -48,14 +48,6 @@ public interface Subscriber {
      */
     void closed(Problem problem, Cursor cursor);
 
-    /**
-     * Like {@link #closed}, for the case that the stream's owner takes no calls from other nodes. Only a new request of
-     * the client can reach that owner.
-     */
-    default void interrupted(Problem problem, Cursor cursor) {
-        closed(problem, cursor);
-    }
-
     /** True if more may be written now. When this becomes true again, the session calls {@link Subscription#drained}. */
     boolean writable();
 

@@ -167,13 +167,6 @@ public abstract class SubscriptionWrapper implements Subscription, Subscriber {
         }
     }
 
-    @Override
-    public final void interrupted(Problem problem, Cursor cursor) {
-        if (!isClosed()) {
-            subscriber.interrupted(problem, closeAt(cursor));
-        }
-    }
-
     /** Closes, and returns the cursor to resume from. An inner subscription knows none before its hello. */
     private Cursor closeAt(Cursor ofInner) {
         keptCursor = positioned == null ? keptCursor : ofInner;

@@ -148,9 +148,7 @@ final class CatchUpRead {
 
     private void failed(Problem why) {
         attempts += branch.relay.isReachable() ? 1 : 0;
-        if (!relays.owners.takesCalls(branch.relay.key.stream().name())) {
-            problem = Relays.movedAway();
-        } else if (why.kind().retryable() && attempts < ATTEMPTS_MAX) {
+        if (why.kind().retryable() && attempts < ATTEMPTS_MAX) {
             backOff();
         } else {
             problem = why;

@@ -164,13 +164,12 @@ final class Relay {
             return;
         }
         Problem why = ReadProblems.ofSubscription(failure);
-        boolean callable = relays.owners.takesCalls(key.stream.name());
-        if (callable && why.kind().retryable()) {
+        if (why.kind().retryable()) {
             reachable = false;
             loop.schedule(retryMs, again);
             retryMs = Math.min(2 * retryMs, relays.limits.retryMs());
         } else {
-            problem = callable ? why : Relays.movedAway();
+            problem = why;
             relays.forget(this);
             // The ring stays until the last subscriber has left, because subscribers get its events before the problem.
             end();

@@ -128,13 +128,8 @@ final class RelayedSubscription implements Subscription {
         }
         if (found.succeeded()) {
             guarded(() -> greet(found.result()));
-            return;
-        }
-        if (relays.owners.takesCalls(name)) {
-            end(ReadProblems.ofSubscription(found.cause()));
         } else {
-            close();
-            subscriber.interrupted(Relays.movedAway(), at);
+            end(ReadProblems.ofSubscription(found.cause()));
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.tidemark.relay;
 
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.SubscribeRequest;
@@ -31,9 +30,6 @@ public final class Relays {
     public interface Owners {
         /** True if some node serves the stream now. */
         boolean isServed(StreamName name);
-
-        /** False if the stream's owner runs a version that a relay can't read from. */
-        boolean takesCalls(StreamName name);
     }
 
     /**
@@ -156,10 +152,6 @@ public final class Relays {
         } catch (RuntimeException e) {
             return Future.failedFuture(e);
         }
-    }
-
-    static Problem movedAway() {
-        return new Problem(Problem.Kind.UNAVAILABLE, "the stream has moved to a node of an older version");
     }
 
     /** Number of relays. */

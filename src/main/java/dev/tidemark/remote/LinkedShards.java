@@ -169,12 +169,6 @@ public final class LinkedShards implements Shards {
             String awaited = locations.awaited(shard);
             return Future.failedFuture(awaited.isEmpty() ? "it has no owner" : "it waits for " + awaited);
         }
-        if (!locations.takesCalls(shard)) {
-            return Future.failedFuture(Problem.unavailable(
-                    Problem.Stored.NO,
-                    "shard " + shard + " is on the node " + url
-                            + ", whose version takes no calls from other nodes; upgrade that node"));
-        }
         try {
             return link(url)
                     .call(Frames.call(shard, call.operation(), call.arguments()))

@@ -1,8 +1,6 @@
 package dev.tidemark.remote;
 
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.Units;
 import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.StreamNames;
 import dev.tidemark.runtime.EventLoop;
@@ -27,19 +25,9 @@ public final class RemoteNames implements StreamNames {
     @Override
     public Future<Boolean> has(StreamName name) {
         // A name sorts before all others that begin with it.
-        return certainNames(
-                        shards.at(Shards.home(name, shards.count()), ShardReads.class), List.of(name.value()), "", 1)
+        return shards.at(Shards.home(name, shards.count()), ShardReads.class)
+                .certainNames(List.of(name.value()), "", 1)
                 .map(first -> first.contains(name.value()));
-    }
-
-    private static Future<List<String>> certainNames(ShardReads shard, List<String> prefixes, String after, int limit) {
-        return shard.certainNames(prefixes, after, limit)
-                .recover(failure ->
-                        isUnknownCall(failure) ? shard.names(prefixes, after, limit) : Future.failedFuture(failure));
-    }
-
-    private static boolean isUnknownCall(Throwable failure) {
-        return failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED;
     }
 
     /**
@@ -74,14 +62,14 @@ public final class RemoteNames implements StreamNames {
 
     private static ManyStreamPorts.Names namesOf(ShardReads shard) {
         return (prefixes, after, limit) ->
-                certainNames(shard, prefixes, after, limit).map(names -> new ManyStreamPorts.Listed(names, List.of()));
+                shard.certainNames(prefixes, after, limit).map(names -> new ManyStreamPorts.Listed(names, List.of()));
     }
 
     /** See {@link ManyStreamPorts.Names}. */
     public Future<ManyStreamPorts.Listed> listReachable(
             List<String> prefixes, String after, int limit, EventLoop loop) {
         List<Future<List<String>>> pages = IntStream.range(0, shards.count())
-                .mapToObj(shard -> certainNames(shards.at(shard, ShardReads.class), prefixes, after, limit))
+                .mapToObj(shard -> shards.at(shard, ShardReads.class).certainNames(prefixes, after, limit))
                 .toList();
         Promise<Void> over = Promise.promise();
         Runnable cancel = loop.schedule(LIST_MS, over::tryComplete);
@@ -110,20 +98,9 @@ public final class RemoteNames implements StreamNames {
                 .map(counts -> counts.stream().mapToLong(Long::longValue).sum());
     }
 
-    /**
-     * The time until a stream expires. An owner of an older version lacks this call; its streams count as never
-     * expiring, as on its own port.
-     */
     @Override
     public Future<Long> expiresInMs(StreamName name) {
-        return shards.at(Shards.home(name, shards.count()), ShardReads.class)
-                .expiresInMs(name)
-                .recover(failure -> isUnknownCall(failure)
-                        ? has(name)
-                                .compose(has -> has
-                                        ? Future.succeededFuture(Units.NONE)
-                                        : Future.failedFuture(Problem.noStream(name)))
-                        : Future.failedFuture(failure));
+        return shards.at(Shards.home(name, shards.count()), ShardReads.class).expiresInMs(name);
     }
 
     private <T> Future<List<T>> fromEach(Function<ShardReads, Future<T>> call) {

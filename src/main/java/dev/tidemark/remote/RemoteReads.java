@@ -23,7 +23,6 @@ import dev.tidemark.read.View;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads ordinary streams wherever their shards are, also while these move. Checks, copies and subscriptions are refused. Any event loop. */
@@ -48,8 +47,7 @@ public final class RemoteReads implements Reads {
 
     @Override
     public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
-        return withFallback(
-                of(name).peek(name, n, view, Math.min(bytesMax, TAIL_BYTES_MAX)), () -> tail(name, n, view, bytesMax));
+        return of(name).peek(name, n, view, Math.min(bytesMax, TAIL_BYTES_MAX));
     }
 
     @Override
@@ -75,13 +73,12 @@ public final class RemoteReads implements Reads {
 
     @Override
     public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
-        return withFallback(
-                of(name).unread(name, after, through, view), () -> Unread.read(this, name, after, through, view));
+        return of(name).unread(name, after, through, view);
     }
 
     @Override
     public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
-        return withFallback(of(name).await(name, after, waitMs, follower), () -> Future.succeededFuture(Quiet.NO));
+        return of(name).await(name, after, waitMs, follower);
     }
 
     @Override
@@ -89,19 +86,12 @@ public final class RemoteReads implements Reads {
         var unused = of(name).release(name, follower);
     }
 
-    /** Falls back to {@code instead} if the owner's version lacks a call. */
-    private static <T> Future<T> withFallback(Future<T> call, Supplier<Future<T>> instead) {
-        return call.recover(cause -> cause instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
-                ? instead.get()
-                : Future.failedFuture(cause));
-    }
-
     /** The progress of a collection that isn't spread. Null with several shards, where each collection is spread. */
     @Override
     public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
         return shards.count() > 1
                 ? null
-                : withFallback(of(name).collected(name, waitMs), () -> Future.succeededFuture(Collected.WHOLE))
+                : of(name).collected(name, waitMs)
                         .otherwise(failure -> Collected.unknown(String.valueOf(failure.getMessage())));
     }
 

@@ -18,9 +18,6 @@ public interface ShardLocations {
     /** True if this node serves the shard. */
     boolean isHere(int shard);
 
-    /** False if the node that serves the shard now has a version without links. */
-    boolean takesCalls(int shard);
-
     /** True if no living node has the URL, so that no call should wait for a response from there. */
     boolean isDead(String url);
 

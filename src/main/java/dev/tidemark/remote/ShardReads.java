@@ -54,22 +54,22 @@ public interface ShardReads {
     /** See {@link dev.tidemark.read.Reads#tail}. */
     Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax);
 
-    /** See {@link dev.tidemark.read.Reads#peek}. Older nodes don't know this call. */
+    /** See {@link dev.tidemark.read.Reads#peek}. */
     Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax);
 
-    /** See {@link dev.tidemark.read.Reads#unread}. Older nodes don't know this call. */
+    /** See {@link dev.tidemark.read.Reads#unread}. */
     Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view);
 
-    /** See {@link dev.tidemark.read.Reads#await}. Older nodes don't know this call. */
+    /** See {@link dev.tidemark.read.Reads#await}. */
     Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower);
 
-    /** Gives up the claim that {@link #page} or {@link #await} has made. Older nodes don't know this call. */
+    /** Gives up the claim that {@link #page} or {@link #await} has made. */
     Future<Void> release(StreamName name, long follower);
 
-    /** See {@link dev.tidemark.stream.FollowerWait#await}. Older nodes don't know this call. */
+    /** See {@link dev.tidemark.stream.FollowerWait#await}. */
     Future<Void> awaitFollowers(StreamId stream);
 
-    /** See {@link dev.tidemark.stream.Streams#collected}; also for a member. Other streams are whole. Older nodes don't know this call. */
+    /** See {@link dev.tidemark.stream.Streams#collected}; also for a member. Other streams are whole. */
     Future<Collected> collected(StreamName name, long waitMs);
 
     /** See {@link dev.tidemark.read.Reads#seam}. */
@@ -78,7 +78,7 @@ public interface ShardReads {
     /** See {@link dev.tidemark.read.StreamNames#list}. */
     Future<List<String>> names(List<String> prefixes, String after, int limit);
 
-    /** As {@link #names}, but fails if the shard may have another owner by now. Older nodes don't know this call. */
+    /** As {@link #names}, but fails if the shard may have another owner by now. */
     Future<List<String>> certainNames(List<String> prefixes, String after, int limit);
 
     /** See {@link dev.tidemark.read.StreamNames#count}. */

@@ -5,13 +5,13 @@ import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.ClusterAdmin;
 import dev.tidemark.backend.Health;
 import dev.tidemark.backend.Scrape;
-import dev.tidemark.cluster.ClusterFormat;
 import dev.tidemark.cluster.HeartbeatThread;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.cluster.Node;
 import dev.tidemark.cluster.NodeAdmin;
 import dev.tidemark.cluster.NodeHealth;
 import dev.tidemark.cluster.NodeStreams;
+import dev.tidemark.cluster.OlderNodes;
 import dev.tidemark.collect.CollectedReads;
 import dev.tidemark.erase.EraseCalls;
 import dev.tidemark.erase.Erasures;
@@ -54,6 +54,7 @@ import dev.tidemark.spread.SpreadMap;
 import dev.tidemark.spread.SpreadPorts;
 import dev.tidemark.spread.SpreadReads;
 import dev.tidemark.spread.SpreadUpstream;
+import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -124,7 +125,6 @@ public final class ClusterNode {
     private final Configuration configuration;
     private final StartSteps steps;
     private final NodeAdmission admission;
-    private final ClusterFormat format;
     private final LocalShards shards;
 
     @Keep // Vert.x closes a pool that nobody refers to
@@ -150,7 +150,6 @@ public final class ClusterNode {
         clock = machine.clock();
         Path data = configuration.get(ConfigurationKey.DATA);
         admission = new NodeAdmission(machine, configuration, steps);
-        format = new ClusterFormat(machine, configuration.get(ConfigurationKey.TIER_URL), data);
         shards = new LocalShards(
                 machine,
                 data,
@@ -159,10 +158,8 @@ public final class ClusterNode {
                         vertx,
                         configuration,
                         clock,
-                        admission::beganWith,
                         new ConfirmedRedis(configuration.start().takePrefix()),
-                        scale),
-                format);
+                        scale));
         callers = CallerContext.of(vertx);
         readPools = ReadPools.open(machine);
         steps.undoBy(shards::close);
@@ -184,7 +181,7 @@ public final class ClusterNode {
     /**
      * Joins the cluster. The caller has locked the data directory.
      *
-     * @param outside called on a worker, once the node is admitted
+     * @param outside called on a worker
      */
     public Future<Void> start(Callable<Listeners> outside) {
         if (configuration.get(ConfigurationKey.CLUSTER_UNSAFE_TAKEOVER)) {
@@ -194,13 +191,13 @@ public final class ClusterNode {
         }
         return HeartbeatThread.start(network.forHeartbeats(), vertx, network::probe)
                 .map(steps.next("joining the cluster in Redis and in the tier"))
-                .compose(this::newNode)
-                .compose(node -> vertx.executeBlocking(outside)
-                        .compose(listeners -> vertx.executeBlocking(() -> newParts(node, listeners))
+                .compose(heartbeat -> vertx.executeBlocking(outside)
+                        .compose(listeners -> newNode(heartbeat, listeners)
+                                .compose(node -> vertx.executeBlocking(() -> newParts(node, listeners)))
                                 .compose(parts -> join(parts, listeners))));
     }
 
-    private Future<Node> newNode(HeartbeatThread heartbeat) {
+    private Future<Node> newNode(HeartbeatThread heartbeat, Listeners listeners) {
         RedisAddress address = RedisAddress.parse(configuration.get(ConfigurationKey.REDIS_URL));
         RedisSettings settings =
                 new ShardSettings(configuration).redis(address, configuration.get(ConfigurationKey.REDIS_PREFIX));
@@ -210,19 +207,15 @@ public final class ClusterNode {
         ClusterTable beats = network.table(heartbeat.vertx(), redis);
         steps.undoBy(() -> callers.here(beats.close()));
 
-        Node node = new Node(
-                new Node.Options(
-                        Node.newId(name, machine.random()),
-                        configuration.nodeUrl().toString(),
-                        configuration.get(ConfigurationKey.CLUSTER_SHARDS),
-                        configuration.get(ConfigurationKey.CLUSTER_DEAD_AFTER)),
-                beats,
-                heartbeat.calling(shards),
-                heartbeat.probe(),
-                heartbeat.loop(),
-                clock);
-        format.seenBy(node);
-        return admission.admit(table, redis).map(node);
+        Node.Options options = new Node.Options(
+                Node.newId(name, machine.random()),
+                configuration.nodeUrl().toString(),
+                configuration.get(ConfigurationKey.CLUSTER_SHARDS),
+                configuration.get(ConfigurationKey.CLUSTER_DEAD_AFTER));
+        Node node = new Node(options, beats, heartbeat.calling(shards), heartbeat.probe(), heartbeat.loop(), clock);
+        return admission
+                .admit(table, redis, new OlderNodes(vertx, table, options, listeners::dialer, clock))
+                .map(node);
     }
 
     /** Builds the parts that the listeners use. Blocking I/O. */
@@ -290,7 +283,7 @@ public final class ClusterNode {
                         node,
                         shards.served(),
                         health,
-                        format));
+                        () -> machine.store(StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL)))));
     }
 
     /**

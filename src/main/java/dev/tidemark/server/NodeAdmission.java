@@ -2,6 +2,7 @@ package dev.tidemark.server;
 
 import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.cluster.DefaultLimits;
+import dev.tidemark.cluster.OlderNodes;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.redis.RedisAddress;
@@ -10,6 +11,7 @@ import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.shard.Machine;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
@@ -17,7 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 
-/** Lets a node into its cluster only if its settings agree with Redis and with the tier. */
+/** Lets a node into its cluster only if its settings agree with Redis and with the tier, and no node is too old. Then marks the tier. */
 final class NodeAdmission {
     private static final long IDENTITY_CHECK_MS = 3_000;
     private static final int ATTEMPTS = 3;
@@ -26,7 +28,6 @@ final class NodeAdmission {
     private final Machine machine;
     private final Configuration configuration;
     private final StartSteps steps;
-    private volatile int beganWith = 1;
 
     NodeAdmission(Machine machine, Configuration configuration, StartSteps steps) {
         this.machine = machine;
@@ -34,13 +35,8 @@ final class NodeAdmission {
         this.steps = steps;
     }
 
-    /** See {@link ClusterIdentity#beganWith}; known once the node is admitted. */
-    int beganWith() {
-        return beganWith;
-    }
-
     /** Checks this node's settings against tier and Redis. A failure names the setting that doesn't fit. */
-    Future<?> admit(ClusterTable table, RedisSettings redis) {
+    Future<?> admit(ClusterTable table, RedisSettings redis, OlderNodes older) {
         String terms = "cluster " + configuration.get(ConfigurationKey.CLUSTER_NAME) + " with "
                 + configuration.get(ConfigurationKey.CLUSTER_SHARDS)
                 + " shards, checksum of the secret "
@@ -48,7 +44,7 @@ final class NodeAdmission {
         return identify(
                         table,
                         redis.address(),
-                        () -> agree(table, terms, redis.keys().owner()))
+                        () -> agree(table, terms, redis.keys().owner()).compose(agreed -> older.awaitNone()))
                 .onSuccess(id -> keepIdentity(table, id, terms));
     }
 
@@ -111,13 +107,19 @@ final class NodeAdmission {
                                 configuration.get(ConfigurationKey.DATA))),
                         ours,
                         configuration.start().takePrefix())))
-                .onSuccess(admitted -> beganWith = admitted.beganWith())
                 .compose(admitted -> {
                     admitted.admit(limits);
                     return agreed.get().map(admitted);
                 })
                 .compose(admitted -> inTier(() -> admitted.store(configuration.get(ConfigurationKey.DATA), limits)))
-                .compose(table::identify);
+                .compose(table::identify)
+                .compose(id -> inTier(() -> {
+                    FormatMark.markCluster(
+                            machine.store(tier),
+                            configuration.get(ConfigurationKey.CLUSTER_SHARDS),
+                            configuration.get(ConfigurationKey.DATA).resolve("format.part"));
+                    return id;
+                }));
     }
 
     private <T> Future<T> inTier(Callable<T> step) {

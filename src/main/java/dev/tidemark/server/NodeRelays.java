@@ -1,6 +1,5 @@
 package dev.tidemark.server;
 
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.relay.Relays;
 import dev.tidemark.relay.Upstream;
 import dev.tidemark.remote.ShardLocations;
@@ -15,17 +14,7 @@ final class NodeRelays {
     /** @param memoryMax {@code memory.max}, of which the rings take a part */
     static Relays of(
             Upstream upstream, ShardLocations locations, Machine machine, long memoryMax, EventLoop.Current loops) {
-        Relays.Owners owners = new Relays.Owners() {
-            @Override
-            public boolean isServed(StreamName name) {
-                return locations.url(Shards.home(name, locations.shards())) != null;
-            }
-
-            @Override
-            public boolean takesCalls(StreamName name) {
-                return locations.takesCalls(Shards.home(name, locations.shards()));
-            }
-        };
+        Relays.Owners owners = name -> locations.url(Shards.home(name, locations.shards())) != null;
         return new Relays(
                 upstream,
                 owners,

@@ -3,7 +3,6 @@ package dev.tidemark.server;
 import dev.tidemark.backend.Health;
 import dev.tidemark.cluster.HostedShard;
 import dev.tidemark.cluster.LocalShards;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
@@ -14,7 +13,6 @@ import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.state.ConfirmedRedis;
 import io.vertx.core.Vertx;
 import java.util.List;
-import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 
 /** Supplies the options and health checks of a node's shards. */
@@ -22,28 +20,23 @@ record NodeShards(
         Vertx vertx,
         Configuration configuration,
         Clock clock,
-        IntSupplier beganWith,
         ConfirmedRedis confirmed,
         UnaryOperator<ShardOptions> scale)
         implements LocalShards.Settings {
     NodeShards(Vertx vertx, Configuration configuration, Clock clock) {
-        this(vertx, configuration, clock, () -> 1, new ConfirmedRedis(false), UnaryOperator.identity());
+        this(vertx, configuration, clock, new ConfirmedRedis(false), UnaryOperator.identity());
     }
 
     @Override
     public ShardOptions options(int shard, long epoch) {
-        return scale.apply(new ShardSettings(configuration, beganWith.getAsInt(), confirmed).ofNode(shard, epoch));
+        return scale.apply(new ShardSettings(configuration, confirmed).ofNode(shard, epoch));
     }
 
     /** A shard's health checks. The node itself reports on the process, and on tokens and certificates. */
     @Override
     public Health health(HostedShard started) {
         ShardMetrics metrics = started.shard().metrics();
-        // A shard of an older cluster keeps the queue that it has begun.
-        boolean isOlderData = beganWith.getAsInt() < StoredFormat.PIECES
-                && metrics.sharedBytes().getAsLong() == 0;
-        return new HealthChecks(
-                metrics, configuration, scrape -> {}, List::of, isOlderData, clock, started::isStopping);
+        return new HealthChecks(metrics, configuration, scrape -> {}, List::of, clock, started::isStopping);
     }
 
     @Override

@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.FileRule;
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.DataDirectory;
@@ -51,8 +50,6 @@ import java.util.stream.Stream;
  * a gap for the events that may have been lost since the backup, unless the operator has accepted that loss.
  */
 public final class OfflineRestore {
-    /** The markers that an interrupted restore leaves in the directory. */
-    private static final Set<String> LEFT_BEHIND = Set.of(SharedFiles.NEW_DATA, LongFiles.BY_DEFAULT);
 
     /** Limits that every stored event keeps, whatever the server had. */
     private static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
@@ -86,12 +83,10 @@ public final class OfflineRestore {
             throws IOException {
         mustBeEmpty(directory);
         try (DataDirectory data = DataDirectory.open(directory)) {
-            data.mark(FormatMark.of(backup));
+            FormatMark.check(backup);
             DeletedNames.in(backup).ifPresent(notes);
-            SharedFiles.markNew(data);
-            LongFiles.markNew(data);
             Restore restore = new Restore(backup, report, Clock.system(), notes);
-            restore.writeLongFilesIn(data);
+            restore.writeLongFiles();
             if (options.dropsAgeLimits) {
                 restore.dropAgeLimits(Clock.system().wallMs());
             }
@@ -290,11 +285,10 @@ public final class OfflineRestore {
 
     /** @throws ConfigurationException if a restore can't use the directory */
     public static void mustBeEmpty(Path directory) throws IOException {
-        for (Path entry : DataDirectory.usedEntries(directory)) {
-            if (!LEFT_BEHIND.contains(String.valueOf(entry.getFileName()))) {
-                throw new ConfigurationException(directory + " isn't empty: it has " + entry.getFileName()
-                        + "; a backup is restored into a new directory");
-            }
+        List<Path> used = DataDirectory.usedEntries(directory);
+        if (!used.isEmpty()) {
+            throw new ConfigurationException(directory + " isn't empty: it has "
+                    + used.get(0).getFileName() + "; a backup is restored into a new directory");
         }
     }
 }

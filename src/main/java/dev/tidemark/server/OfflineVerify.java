@@ -12,7 +12,6 @@ import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -36,13 +35,12 @@ public final class OfflineVerify implements AutoCloseable {
     private final DataDirectory.Reading data;
     private final StreamRecords.Listing listing;
 
-    /** Empty before format 8. */
     private final StoppedQueue queue;
 
     private OfflineVerify(DataDirectory.Reading data, StreamRecords.Listing listing) throws IOException {
         this.data = data;
         this.listing = listing;
-        queue = hasPieces() ? StoppedQueue.read(data.archive(), ownRecords()) : StoppedQueue.NONE;
+        queue = ownRecords().isEmpty() ? StoppedQueue.NONE : StoppedQueue.read(data.archive(), ownRecords());
     }
 
     private List<StreamRecord> ownRecords() {
@@ -77,13 +75,6 @@ public final class OfflineVerify implements AutoCloseable {
         }
     }
 
-    /** True if the shared queue has format 8. Only then {@link #isInQueue} knows its streams. */
-    public boolean hasPieces() {
-        return listing.streams().stream()
-                .anyMatch(record -> record.id().name().equals(StreamName.SHARED_QUEUE)
-                        && record.storedFormat() >= StoredFormat.PIECES);
-    }
-
     /**
      * True if the shared queue has the record of a stream, and so maybe its newest events.
      *
@@ -113,11 +104,8 @@ public final class OfflineVerify implements AutoCloseable {
     /** Findings for the streams with acknowledged events of which the archive has no trace, not even the name. */
     public List<Finding> vanishedStreams() {
         try {
-            // A queue before format 8 has streams too, which no other check needs.
-            StoppedQueue rows =
-                    hasPieces() || ownRecords().isEmpty() ? queue : StoppedQueue.read(data.archive(), ownRecords());
             List<Generation> present = new ArrayList<>();
-            Stream.concat(rows.streams().stream(), rows.deleted().stream())
+            Stream.concat(queue.streams().stream(), queue.deleted().stream())
                     .forEach(stream -> present.add(stream.generation()));
             Stream.concat(listing.streams().stream(), listing.unfinished().stream())
                     .forEach(record -> present.add(record.id().generation()));

@@ -100,7 +100,7 @@ final class ShardWarmUp {
                 new ShardSettings(configuration).ofWarmUp(name, epoch),
                 epoch);
         return (time == 1 ? Future.succeededFuture() : shard.prepare())
-                .transform(prepared -> shard.start(false, format -> Future.succeededFuture()))
+                .transform(prepared -> shard.start(false))
                 .compose(started -> listen(new NodeShards(vertx, configuration, clock), shard))
                 .compose(edges -> use(shard, edges, time == TIMES).eventually(edges::undeploy))
                 .eventually(shard::stop)

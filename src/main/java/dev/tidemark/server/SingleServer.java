@@ -65,7 +65,6 @@ final class SingleServer extends Service {
                 configuration,
                 new ProcessMetrics(edges.view(), clients)::measure,
                 edges::warnings,
-                !opened.young().queue().options().isNewData(),
                 clock,
                 steps::areStopping);
         return edges.deploy(shard.backend(edges.withResp(health)), shard.streams())

@@ -2,9 +2,9 @@ package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.ArchiveAppender;
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.Health;
+import dev.tidemark.block.BlockWriter;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.collect.CollectPorts;
@@ -18,7 +18,6 @@ import dev.tidemark.erase.Erasures;
 import dev.tidemark.erase.LateLimit;
 import dev.tidemark.erase.ReturnedPayloads;
 import dev.tidemark.erase.Sweeper;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -81,7 +80,6 @@ import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -161,17 +159,16 @@ public final class Shard {
      * background work.
      */
     public static Future<Shard> start(Machine machine, ShardOptions options, ShardState state, StartSteps steps) {
-        AtomicLong fileBytes = new AtomicLong();
         return machine.vertx()
                 .executeBlocking(() -> {
-                    fileBytes.set(LongFiles.fileBytes(
-                            options.fileBytes(), state.opened().data()));
+                    // Loads the compression library, which would otherwise block an event loop at the first pack.
+                    BlockWriter.prepare();
                     return new ShardIds(machine, state.opened(), state, options, steps);
                 })
                 .compose(ShardIds::begin)
                 .compose(steps::unlessStopping)
                 .map(steps.next("starting the streams"))
-                .compose(ids -> new Shard(machine, options.withFileBytes(fileBytes.get()), state, ids, steps).deploy());
+                .compose(ids -> new Shard(machine, options, state, ids, steps).deploy());
     }
 
     private Shard(Machine machine, ShardOptions options, ShardState state, ShardIds ids, StartSteps steps) {
@@ -187,13 +184,8 @@ public final class Shard {
         CallerContext callers = CallerContext.of(vertx);
         liveLog = opened.live().liveLog();
         loop = VertxContexts.create(vertx);
-        // First the parts that write: blocks, keepers, the watches of Redis's memory and of the disk, and the storage.
-        options.blocks()
-                .apply(
-                        new BlockGate(machine, loop, state.formats()),
-                        opened.data().format() >= StoredFormat.BLOCKS,
-                        opened.archive(),
-                        liveLog);
+        // First the parts that write: keepers, the watches of Redis's memory and of the disk, and the storage.
+        liveLog.pack(options.packing());
         // The live log as the fold and readers see it. For an adopted stream it looks empty, and only passes each new
         // watermark on.
         ManagedLiveLog managed = new ManagedLiveLog(liveLog, this::adoptedArchived);
@@ -211,14 +203,13 @@ public final class Shard {
         work = new BackgroundWork(vertx, steps::areStopping);
 
         storage = state.storage(new Storage.Dependencies(
-                machine, options, opened, state.formats(), ids, keepers, managed, pressure, disk, work, removals));
+                machine, options, opened, ids, keepers, managed, pressure, disk, work, removals));
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
         // lossMark() identifies the newest suspected loss of events. New streams store that number, to show that they
         // were created after the loss, and need no gap for it.
         catalog = new Catalog(
                 storage.records(),
-                state.formats(),
                 options.streams().defaults(),
                 options.streams().rules(),
                 ids.ids.lossMark(),
@@ -242,7 +233,7 @@ public final class Shard {
                 callers);
         streams.lifetimes.logTo(removals);
         opened.archive().watchPruning(this::pruned);
-        opened.archive().use(new LongFiles(opened.data(), this::fileBounds));
+        opened.archive().boundFilesBy(this::fileBounds);
         retention = new RetentionVerticle(
                 streams,
                 storage.folds(),
@@ -300,9 +291,9 @@ public final class Shard {
                 clock);
     }
 
-    /** The bounds of a stream's long files. No file becomes long unless {@code archive.file_bytes} is in effect. */
+    /** The bounds of a stream's long files. */
     private FileBounds fileBounds(StreamId id) {
-        KeeperStream stream = options.fileBytes() == 0 ? null : streams.find(id);
+        KeeperStream stream = streams.find(id);
         return stream == null ? FileBounds.DAILY : FileBounds.of(options.fileBytes(), id, stream.settings());
     }
 
@@ -327,7 +318,7 @@ public final class Shard {
      * the time of the next check.
      */
     private Future<Long> eraseOverdue(LiveStream stream) {
-        if (interim().isPresent() || !opened.archive().longFiles().mayExist()) {
+        if (interim().isPresent()) {
             return Future.succeededFuture(Long.MAX_VALUE);
         }
         return vertx.executeBlocking(() -> storage.archive(stream.id()).oldestLongFile(), false)

@@ -105,11 +105,6 @@ final class ShardJournals implements GroupStore {
         }
 
         @Override
-        public Future<Void> markFormat(int format) {
-            return directory.mark(journal, format);
-        }
-
-        @Override
         public boolean exists() {
             return !journal.isDeleted();
         }

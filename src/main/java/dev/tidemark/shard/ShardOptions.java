@@ -1,12 +1,12 @@
 package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.settings.StreamRule;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.KeeperLimits;
+import dev.tidemark.livelog.Packing;
 import dev.tidemark.shard.state.LiveLogParts;
 import dev.tidemark.tier.sync.TierSync;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The settings of one shard.
  *
  * @param data its data directory
- * @param fileBytes {@code archive.file_bytes}; 0 for none. May be {@link LongFiles#DEFAULT} until the shard starts
+ * @param fileBytes the size up to which a roll file takes later days too; 0 for daily files
  * @param tier null if there is none
  * @param keepers number of event loops for its stripes
  * @param foldMaxLagMs how soon an event is folded
@@ -32,7 +32,7 @@ public record ShardOptions(
         Limits limits,
         Streams streams,
         LiveLogParts.Options redis,
-        BlockSettings blocks,
+        Packing packing,
         QueueOptions young,
         long fileBytes,
         TierSync.@Nullable Options tier,
@@ -44,25 +44,6 @@ public record ShardOptions(
         long eraseWithinMs,
         int shards,
         List<String> measured) {
-    ShardOptions withFileBytes(long bytes) {
-        return new ShardOptions(
-                data,
-                limits,
-                streams,
-                redis,
-                blocks,
-                young,
-                bytes,
-                tier,
-                adoption,
-                keepers,
-                keeperLimits,
-                foldMaxLagMs,
-                tailTimeoutMs,
-                eraseWithinMs,
-                shards,
-                measured);
-    }
 
     /**
      * The rules for streams.

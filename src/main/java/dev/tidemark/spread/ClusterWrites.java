@@ -1,9 +1,7 @@
 package dev.tidemark.spread;
 
-import dev.tidemark.event.Headers;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.Part;
@@ -14,7 +12,6 @@ import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** Passes writes to the shard of their stream, or of a spread stream's member, wherever that is. Any event loop. */
 public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes {
@@ -35,49 +32,31 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
         return route(whole.stream(), new Append<>() {
             @Override
             public Future<List<Position>> toWhole() {
-                WriteCalls owner = at(whole.stream(), 0);
-                return whole.key() == null ? owner.store(whole) : owner.storeWithKey(null, whole);
+                return at(whole.stream(), 0).storeWithKey(null, whole);
             }
 
             @Override
             public Future<List<Position>> toMember(Spread spread) {
                 ReadyEvents events = whole.forMemberAmong(spread.members());
-                return inMember(
-                        spread,
-                        events.member(),
-                        owner -> events.key() == null
-                                ? owner.storeInMember(spread.id(), events)
-                                : owner.storeWithKey(spread.id(), events));
+                return inMember(spread, events.member(), owner -> owner.storeWithKey(spread.id(), events));
             }
         });
     }
 
     @Override
     public Future<AppendResult> storePart(Part whole) {
-        Future<AppendResult> stored = route(whole.stream(), new Append<>() {
+        return route(whole.stream(), new Append<>() {
             @Override
             public Future<AppendResult> toWhole() {
-                return send(at(whole.stream(), 0), null, whole);
+                return at(whole.stream(), 0).storePart(null, whole);
             }
 
             @Override
             public Future<AppendResult> toMember(Spread spread) {
                 Part part = whole.forMemberAmong(spread.members());
-                return inMember(spread, part.member(), owner -> send(owner, spread.id(), part));
+                return inMember(spread, part.member(), owner -> owner.storePart(spread.id(), part));
             }
         });
-        // An older node doesn't know the call. A retry succeeds after its upgrade.
-        return stored.recover(failure -> Future.failedFuture(
-                SpreadPorts.is(Problem.Kind.NOT_IMPLEMENTED, failure)
-                        ? Problem.unavailable(Problem.Stored.NO, ((Problem) failure).detail())
-                        : failure));
-    }
-
-    private static Future<AppendResult> send(WriteCalls owner, @Nullable StreamId spread, Part part) {
-        if (part.onlyAppends()) {
-            return owner.storePartInExisting(spread, part);
-        }
-        return Headers.areIn(part.events()) ? owner.storePartWithHeaders(spread, part) : owner.storePart(spread, part);
     }
 
     /**

@@ -81,7 +81,6 @@ public final class LocalMembers implements MemberCalls {
         if (home == shard) {
             return describe(name);
         }
-        // A head of an older release compares the response with its own text.
         AtomicReference<String> fetched = new AtomicReference<>("");
         return directory
                 .syncWithHead(

@@ -21,8 +21,7 @@ public interface MemberCalls {
 
     /** Creates, changes or deletes the shard's member of that name, so that it agrees with the head.
      *
-     * @return the head's record that the member has applied, as the head's {@link #describe} returned it. Members
-     *     up to 0.6.0 write the text anew */
+     * @return the head's record that the member has applied, as the head's {@link #describe} returned it */
     Future<String> conform(StreamName name);
 
     /**

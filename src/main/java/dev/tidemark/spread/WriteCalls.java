@@ -14,16 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The writes that a shard accepts from any node; see {@link Writes}. */
 public interface WriteCalls {
-    /** Appends to a whole stream. A spread one refuses that with {@link dev.tidemark.remote.ShardReads#refusalAsWhole}. */
-    @RunsOnce
-    Future<List<Position>> store(ReadyEvents events);
-
-    /** Appends to a member. Fails with "not found" if the shard has no such member of that stream. */
-    @RunsOnce
-    Future<List<Position>> storeInMember(StreamId stream, ReadyEvents events);
 
     /**
-     * Appends events that have an idempotency key. This is a call of its own, because a node of an older version would drop the key.
+     * Appends events, which may have an idempotency key. A spread stream refuses an append to the whole with {@link
+     * dev.tidemark.remote.ShardReads#refusalAsWhole}. Fails with "not found" if the shard has no member of {@code spread}.
      *
      * @param spread null for a whole stream
      */
@@ -38,11 +32,17 @@ public interface WriteCalls {
     @RunsOnce
     Future<AppendResult> storePart(@Nullable StreamId spread, Part part);
 
-    /** Like {@link #storePart}. An older node lacks this call, and so can't store headers that it would take for a content type. */
+    // A node of 0.7.0 also sends these four, which do the same as the two above.
+
+    @RunsOnce
+    Future<List<Position>> store(ReadyEvents events);
+
+    @RunsOnce
+    Future<List<Position>> storeInMember(StreamId stream, ReadyEvents events);
+
     @RunsOnce
     Future<AppendResult> storePartWithHeaders(@Nullable StreamId spread, Part part);
 
-    /** Like {@link #storePart}, for a {@link Part#onlyAppends}. An older node lacks this call, and so can't create a stream for such a part. */
     @RunsOnce
     Future<AppendResult> storePartInExisting(@Nullable StreamId spread, Part part);
 

@@ -14,7 +14,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>A relay or a parking may be on a node that dies, so its claim is a lease.
  */
 public final class FollowerClaims {
-    /** The follower of a call that makes no claim. Older nodes send no other. */
+    /** The follower of a call that makes no claim. */
     public static final long NOBODY = 0;
 
     // Changed under this object's lock.

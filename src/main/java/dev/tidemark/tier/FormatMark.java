@@ -1,6 +1,5 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.StoredFormat;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,15 +31,29 @@ public final class FormatMark {
     private FormatMark() {}
 
     /**
-     * Marks a store with a format. The call must return before anything is stored in that format.
+     * Marks a store with today's format, unless it has that mark. The call must return before events are stored.
      *
      * @param scratch a file that may be written and removed
+     * @throws IOException also if the store has a newer format
      */
-    public static void write(ObjectStore store, int format, Path scratch) throws IOException {
-        write(store, "", format, scratch);
+    public static void mark(ObjectStore store, Path scratch) throws IOException {
+        markCluster(store, 0, scratch);
     }
 
-    /** Like {@link #write(ObjectStore, int, Path)}, for a folder of the store. The folder's name ends with a slash. */
+    /**
+     * Like {@link #mark}, for a cluster's tier. The shards' folders come first, so that a paused node of an older
+     * release can't take a shard back. The mark at the top then shows that all others are there.
+     */
+    public static void markCluster(ObjectStore tier, int shards, Path scratch) throws IOException {
+        if (of(tier) < StoredFormat.newest()) {
+            for (int shard = 0; shard < shards; shard++) {
+                write(tier, ClusterTier.folder(shard) + "/", StoredFormat.newest(), scratch);
+            }
+            write(tier, "", StoredFormat.newest(), scratch);
+        }
+    }
+
+    /** Writes the three markers of a format. The folder's name is empty, or ends with a slash. */
     public static void write(ObjectStore store, String folder, int format, Path scratch) throws IOException {
         String mark = "format-" + format;
         // One text serves all three places, so it has the fields that an old release expects in each.
@@ -60,28 +73,16 @@ public final class FormatMark {
         return readable(formatOf(store.list("cluster/")));
     }
 
+    /** Throws if a store has a format that this version doesn't read. */
+    public static void check(ObjectStore store) throws IOException {
+        int unused = of(store);
+    }
+
     private static int readable(int format) throws IOException {
         if (format > StoredFormat.newest()) {
             throw new IOException(StoredFormat.refusal("the copy", format));
         }
         return format;
-    }
-
-    /** The format that a store needs for a stream's record. */
-    public static int neededFor(String record) {
-        try {
-            return RecordText.parse(record).storedFormat();
-        } catch (IOException damaged) {
-            // A damaged record must not keep the stream's events from being copied.
-            return 1;
-        }
-    }
-
-    /** Marks a store with a format, unless it has that marker or a newer one. Format 1 needs none. */
-    public static void admit(ObjectStore store, int format, Path scratch) throws IOException {
-        if (format > 1 && format > of(store)) {
-            write(store, format, scratch);
-        }
     }
 
     /** True for the name of a format marker, at the top of a store or in one of its folders. */
@@ -90,8 +91,13 @@ public final class FormatMark {
                 || NAME.matcher(name.substring(name.indexOf('/') + 1)).matches();
     }
 
+    /** True if a listing has the marker of a format that this version doesn't read. */
+    static boolean isTooNew(List<ObjectStore.Stored> listing) {
+        return formatOf(listing) > StoredFormat.newest();
+    }
+
     /** The newest format that has a marker in a listing; 1 if there is no marker. */
-    static int formatOf(List<ObjectStore.Stored> listing) {
+    private static int formatOf(List<ObjectStore.Stored> listing) {
         return listing.stream()
                 .map(object -> NAME.matcher(object.name()))
                 .filter(Matcher::matches)

@@ -1,7 +1,6 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.ArchiveCopy;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.tier.segment.SegmentCodec;
 import java.util.ArrayList;
@@ -30,9 +29,6 @@ public final class SegmentPacker {
     private long checkpointBytes;
     private boolean ended;
 
-    /** True if an excerpt is itself a compressed block of events, which needs a newer format. */
-    private boolean hasBlocks;
-
     public SegmentPacker(ArchiveCopy copy) {
         this(copy, StreamObjects.EPOCH);
     }
@@ -48,11 +44,6 @@ public final class SegmentPacker {
     /** Id of the last event that was packed; {@link Position#ZERO} if there is none. */
     public Position through() {
         return blocks.isEmpty() ? Position.ZERO : blocks.get(blocks.size() - 1).last();
-    }
-
-    /** The {@link StoredFormat} that the packed bytes need. */
-    public int format() {
-        return hasBlocks ? StoredFormat.BLOCKS : 1;
     }
 
     /** True if the segment takes no further events, however well they pack. */
@@ -87,7 +78,6 @@ public final class SegmentPacker {
 
     private byte[] block(ArchiveCopy.Part part) {
         blocks.add(SegmentCodec.Block.of(part, length));
-        hasBlocks |= part.blockBytes() > 0;
         unpacked += part.excerpts().length;
         return counted(SegmentCodec.block(part.excerpts(), part.blockBytes()));
     }

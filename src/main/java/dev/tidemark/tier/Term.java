@@ -1,6 +1,5 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.event.StoredFormat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,7 +55,7 @@ public record Term(String claim, List<String> heirs) {
 
     private boolean isOver(List<ObjectStore.Stored> listing) throws IOException {
         // Only a later owner can have begun a format that this version doesn't read.
-        if (FormatMark.formatOf(listing) > StoredFormat.newest()) {
+        if (FormatMark.isTooNew(listing)) {
             return true;
         }
         List<ObjectStore.Stored> claims = TierOwner.claimsIn(listing);
@@ -77,19 +76,16 @@ public record Term(String claim, List<String> heirs) {
         return TierOwner.epochOf(other) >= least && !server.equals(serverOf(claim)) && !heirs.contains(server);
     }
 
-    /** The store's format and the newest copy of the reservation, which a listing of the claims shows too. */
-    public record Listed(int format, ReservationCopy copy) {}
-
     /**
      * Lists the claims, to confirm that the term isn't over. An owner's earlier writes to the tier count only if this
      * succeeds. A successor stores its claim first, and lists afterwards. So either this listing shows the successor,
      * or the successor's listing shows those writes. Blocking I/O.
      *
+     * @return the newest copy of the reservation, which the listing shows too
      * @throws IOException also if the term is over
      */
-    public Listed confirm(ObjectStore store) throws IOException {
-        List<ObjectStore.Stored> listing = listUnlessOver(store);
-        return new Listed(FormatMark.formatOf(listing), ReservationCopy.newestIn(listing));
+    public ReservationCopy confirm(ObjectStore store) throws IOException {
+        return ReservationCopy.newestIn(listUnlessOver(store));
     }
 
     private List<ObjectStore.Stored> listUnlessOver(ObjectStore store) throws IOException {
@@ -110,7 +106,7 @@ public record Term(String claim, List<String> heirs) {
     public List<String> store(ObjectStore store, UnaryOperator<ReservationCopy> next, Path scratch) throws IOException {
         // The first listing confirms the term, and finds the newest copy. The second one, after the write, shows that
         // no successor has listed the tier without seeing the new copy.
-        String name = next.apply(confirm(store).copy).name();
+        String name = next.apply(confirm(store)).name();
         store.putText(name, TierOwner.EMPTY, scratch);
         return listUnlessOver(store).stream()
                 .map(ObjectStore.Stored::name)

@@ -1,7 +1,6 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.data.Disk;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.tier.segment.SegmentChain;
@@ -315,7 +314,7 @@ public final class TierOwner {
      */
     public boolean hasSuccessor() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
-        if (FormatMark.formatOf(listing) > StoredFormat.newest()) {
+        if (FormatMark.isTooNew(listing)) {
             return true;
         }
         List<ObjectStore.Stored> all = claimsIn(listing);
@@ -494,7 +493,7 @@ public final class TierOwner {
     public void check() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
         // Only a later owner can have begun a format that this version doesn't read.
-        fenced |= FormatMark.formatOf(listing) > StoredFormat.newest();
+        fenced |= FormatMark.isTooNew(listing);
         String last = last(claimsIn(listing));
         if (last.compareTo(name) > 0) {
             fenced = true;

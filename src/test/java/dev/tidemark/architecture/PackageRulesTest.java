@@ -28,7 +28,9 @@ import dev.tidemark.archive.shared.QueueChanges;
 import dev.tidemark.archive.shared.QueueInTier;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.keeper.StreamErasures;
 import dev.tidemark.keeper.StreamLife;
 import dev.tidemark.keeper.StreamLosses;
@@ -40,6 +42,7 @@ import dev.tidemark.livelog.source.RedisSources;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.TakeOver;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
@@ -91,6 +94,30 @@ class PackageRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io..", "net..", "java.io..", "java.nio.file..", "java.util.concurrent..");
+
+    /** The marks, the nodes' lines and vouchers, and the two ends of a backup's request for a segment. */
+    @ArchTest
+    static final ArchRule ONLY_MARKS_KNOW_THE_FORMAT = noClasses()
+            .that()
+            .haveNameNotMatching(
+                    ".*\\.(StoredFormat|IdFile|FormatMark|Node|OlderNodes|TrustMarker|BackupRoutes|HttpBackupSource)")
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(StoredFormat.class);
+
+    @ArchTest
+    static final ArchRule ONLY_THE_STATUS_ASKS_A_STORE_FOR_ITS_FORMAT = noClasses()
+            .that()
+            .haveNameNotMatching(".*\\.(FormatMark|NodeAdmin)")
+            .should()
+            .callMethod(FormatMark.class, "of", ObjectStore.class);
+
+    @ArchTest
+    static final ArchRule ONLY_CODECS_READ_THE_FORMAT_OF_A_RECORD = noClasses()
+            .that()
+            .haveNameNotMatching(".*\\.(StreamRecord|RecordText|EntryHeader)")
+            .should()
+            .callMethod(StreamRecord.class, "eventsFormat");
 
     @ArchTest
     static final ArchRule EVENT = mayUse("event");

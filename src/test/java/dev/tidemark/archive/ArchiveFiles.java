@@ -13,6 +13,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.FileBounds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Archives in a directory of a test, their copies, and damage done to their files. */
@@ -38,7 +40,7 @@ public final class ArchiveFiles implements AutoCloseable {
     public volatile boolean blocks;
 
     /** For the archives that are opened from now on. */
-    public volatile LongFiles longFiles = LongFiles.NONE;
+    public volatile Function<StreamId, FileBounds> fileBounds = stream -> FileBounds.DAILY;
 
     /** An archive as a new process opens it. */
     public StreamArchive open(Path root) {
@@ -53,9 +55,13 @@ public final class ArchiveFiles implements AutoCloseable {
         if (!Files.exists(Archive.folderOf(root, record.id()).resolve(StreamRecords.FILE))) {
             new StreamRecords(root).create(record);
         }
-        Archive archive = new Archive(root, Limits.DEFAULT, new OpenArchives(200), disk, wallMs::get);
-        archive.writeBlocksWhen(() -> blocks);
-        archive.use(longFiles);
+        Archive archive = new Archive(root, Limits.DEFAULT, new OpenArchives(200), disk, wallMs::get) {
+            @Override
+            public boolean writesBlocks() {
+                return blocks;
+            }
+        };
+        archive.boundFilesBy(fileBounds);
         archives.add(archive);
         return archive.stream(record);
     }

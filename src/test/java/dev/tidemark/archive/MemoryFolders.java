@@ -9,7 +9,7 @@ import dev.tidemark.event.id.StreamId;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The folders of a shared queue whose streams are written at most once, as in format 6. */
+/** The folders of a shared queue whose streams are written at most once. */
 public abstract class MemoryFolders implements Folders {
     public final Map<StreamId, StreamRecord> records = new LinkedHashMap<>();
     public final Map<StreamId, MemoryArchive> folders = new LinkedHashMap<>();
@@ -31,7 +31,6 @@ public abstract class MemoryFolders implements Folders {
                 Runnable::run,
                 () -> Sample.DAY);
         queue.load(0);
-        queue.admit(true);
         return queue;
     }
 

@@ -1,7 +1,6 @@
 package dev.tidemark.block;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
@@ -12,7 +11,6 @@ import dev.tidemark.support.client.Api;
 import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,12 +37,6 @@ class PacksIT {
         sent.addAll(lines);
     }
 
-    /** Lets the server begin the format of blocks. */
-    private static void warm(Api api) {
-        api.append("warm", List.of("1"));
-        assertEquals(200, api.fold("warm").status());
-    }
-
     @Test
     @FreshJvms
     void anotherRedisGetsPacksOnlyOnRequestAndBothFormsAreReadTogether() throws IOException {
@@ -54,7 +46,6 @@ class PacksIT {
                 Map<String, String> settings =
                         Map.of("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port(), "TIDEMARK_REDIS_PACK", pack);
                 try (ServerProcess server = ServerProcess.start(data, settings)) {
-                    warm(server.api());
                     batch(server.api(), "a");
                     batch(server.api(), "a");
                     entries.add(
@@ -84,23 +75,11 @@ class PacksIT {
     }
 
     @Test
-    void withoutBlocksTheFormatStays() throws IOException {
-        try (ServerProcess server = ServerProcess.start(data, Map.of("TIDEMARK_ARCHIVE_BLOCKS", "false"))) {
-            warm(server.api());
-            batch(server.api(), "a");
-            server.terminate();
-        }
-        assertFalse(Files.readString(data.resolve("id")).contains("format"));
-        assertTrue(RollFileBytes.find(Files.readAllBytes(RollFileBytes.all(data).get(0)), sent.get(7)) > 0);
-    }
-
-    @Test
     @Tag("failure-18")
     void aDamagedBlockIsFoldedAgainIfRedisHasItAndIsAnExactGapOtherwise() throws IOException {
         Map<String, String> settings = Map.of("TIDEMARK_FOLD_MAX_LAG", "300ms");
         List<String> ids;
         try (ServerProcess server = ServerProcess.start(data, settings)) {
-            warm(server.api());
             server.api().put("trimmed", "{\"live_max_events\":100}");
             for (String stream : List.of("kept", "trimmed")) {
                 for (int i = 0; i < 10; i++) {

@@ -77,7 +77,6 @@ class CatalogTest {
     private Catalog catalog(Map<Setting, ?> defaults) {
         return new Catalog(
                 store,
-                null,
                 StreamSettings.DEFAULT.with(defaults),
                 List.of(),
                 0,

@@ -241,7 +241,7 @@ class NamesIT {
         Set<String> folders = new HashSet<>();
         for (String file : SERVER.files()) {
             assertTrue(
-                    Set.of("archive", "acknowledged", "id", "lock", "long-files", "new-data", "reservation")
+                    Set.of("archive", "acknowledged", "id", "lock", "reservation")
                             .contains(file.split("/", -1)[0]),
                     file);
             if (file.matches("archive/[^/]+") && !file.equals(OF_ALL_STREAMS)) {

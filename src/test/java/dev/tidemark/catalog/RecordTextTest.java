@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Aged;
 import dev.tidemark.event.Erasure;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -107,16 +106,20 @@ class RecordTextTest {
                 .forEach(end -> assertNull(RecordText.described("s", description.substring(0, end))));
     }
 
-    /** If this fails for a new setting, give that its format in {@link StoredFormat}. */
+    /** Finishes are stored without a life in streams with these settings, so none may leave the list. */
     @Test
-    void onlyTheSettingsOfTheFirstReleaseHaveFormatOne() {
+    void someSettingsAloneShowThatAStreamMayBeFinished() {
         assertEquals(
-                "live_max_events live_max_age live_max_bytes archive_max_age archive_max_bytes chunk_duration chunk_max_events"
-                        + " chunk_max_bytes acceptance_window late future_tolerance tail_capacity stripes roll",
+                "finish_after_idle expire_after expire_from expire_at content_type collect event_max_age",
                 Stream.of(Setting.values())
-                        .filter(setting -> StoredFormat.of(setting) == 1)
+                        .filter(setting -> with(setting).mayEnd())
                         .map(Setting::key)
                         .collect(Collectors.joining(" ")));
+    }
+
+    private static StreamRecord with(Setting setting) {
+        StreamId id = new StreamId(new StreamName("s"), new Generation(1));
+        return new StreamRecord(id, Map.of(setting, setting.defaultValue()), 1, false);
     }
 
     private static List<String> withEachBitFlipped(String text) {

@@ -78,14 +78,6 @@ class ClusterStatusTest {
     }
 
     @Test
-    void anOlderNodeTakesShardsButHasNoDrain() {
-        NodeStatus newer = node("a-00000001", "accepting 0:1 - - -");
-        NodeStatus older = node("b-00000002", "accepting 1:1 - - -", Contact.OLDER);
-        assertEquals("", status(newer, older).whyNoDrain(newer));
-        assertTrue(status(newer, older).whyNoDrain(older).contains("SIGTERM"));
-    }
-
-    @Test
     void nodesThatAreAllDrainingAreAProblem() {
         NodeStatus first = node("a-00000001", "accepting 0:1 - - - phase=DRAINING");
         ClusterStatus all = status(first, node("b-00000002", "accepting 1:1 - - - phase=DRAINING"));

@@ -1,21 +1,21 @@
 package dev.tidemark.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class NodeLineTest {
     private static final String FIRST_RELEASE = "12 http://a:8441 accepting 0:3 - - -";
 
     @Test
-    void aNodeOfTheFirstReleaseTakesNoCallsAndNamesNoAddress() {
+    void theLineOfTheFirstReleaseIsRead() {
         NodeLine line = NodeLine.of(FIRST_RELEASE);
         assertTrue(line.serves(0, 3));
-        assertFalse(line.takesCalls());
         assertNull(line.clientUrl());
+        assertEquals(List.of(1, 0), List.of(line.format(), line.calls()));
     }
 
     @Test
@@ -31,9 +31,8 @@ class NodeLineTest {
     @Test
     void theAddressForClientsComesLastAndFurtherFieldsArePassedOver() {
         for (String doubts : new String[] {"", " doubts=1:2"}) {
-            String text = FIRST_RELEASE + " format=2" + doubts + " clients=https://a:8440";
+            String text = FIRST_RELEASE + " format=2" + doubts + " clients=https://a:8440 parts=1 calls=1";
             NodeLine line = NodeLine.of(text + " later=1");
-            assertTrue(line.takesCalls());
             assertEquals("https://a:8440", line.clientUrl());
             assertEquals(text, line.text(12));
         }

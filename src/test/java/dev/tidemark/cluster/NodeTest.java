@@ -3,10 +3,8 @@ package dev.tidemark.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.event.id.Problem;
 import io.vertx.core.Future;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -398,39 +396,6 @@ class NodeTest {
             cluster.pass(60_000);
         }
         assertEquals(progresses ? 0 : 12, cluster.nodes.get(1).servers.size());
-    }
-
-    @Test
-    void aNewerFormatWaitsUntilNoOlderNodeCanHaveAShard() {
-        cluster.redis.written = line -> line.contains("//n3 ") ? line.replaceFirst(" format=\\d+", "") : line;
-        start(3);
-        Node newer = cluster.nodes.get(0).node;
-        newer.requireFormat(1);
-        Problem refused = assertThrows(Problem.class, () -> newer.requireFormat(2));
-        assertEquals(Problem.Kind.CONFLICT, refused.kind());
-        assertTrue(refused.getMessage().contains("http://n3 reads only format 1"), refused::getMessage);
-
-        cluster.tierAway = true;
-        cluster.nodes.get(2).paused = true;
-        cluster.pass(10_000);
-        assertThrows(Problem.class, () -> newer.requireFormat(2), "the silent node may still have its shards");
-        cluster.tierAway = false;
-        cluster.pass(90_000);
-        refused = assertThrows(Problem.class, () -> newer.requireFormat(2));
-        assertTrue(refused.getMessage().contains("may only be paused"), refused::getMessage);
-        cluster.nodes.get(2).kill();
-        cluster.pass(3_000);
-        newer.requireFormat(2);
-    }
-
-    @Test
-    void partsAreAnnouncedOnceNoOlderNodeLives() {
-        cluster.redis.written = line -> line.contains("//n3 ") ? line.replace(" parts=1", "") : line;
-        start(3);
-        assertFalse(cluster.nodes.get(0).node.allTakeParts());
-        cluster.nodes.get(2).kill();
-        cluster.pass(90_000);
-        assertTrue(cluster.nodes.get(0).node.allTakeParts());
     }
 
     @Test

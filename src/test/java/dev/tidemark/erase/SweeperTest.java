@@ -68,7 +68,6 @@ class SweeperTest {
     private final StreamDirectory streams = new StreamDirectory(
             new Catalog(
                     scripted(RecordStore.class),
-                    format -> Future.succeededFuture(),
                     StreamSettings.DEFAULT,
                     List.of(),
                     0,

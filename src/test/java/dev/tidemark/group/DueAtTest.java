@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.StreamSettings;
@@ -37,7 +36,6 @@ class DueAtTest extends OneGroup {
         IntStream.range(0, 50_000).forEach(i -> jobs(FAR_MS + i));
         jobs("null");
         create("due_at", "@.at");
-        assertEquals(StoredFormat.WAITING_JOBS, journal.format);
         assertEquals("50001x1", take("x", 9));
         settle(Verb.ACK, "x", 50_001);
         restart();

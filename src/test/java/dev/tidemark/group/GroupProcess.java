@@ -124,12 +124,6 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
     // ---- the journal
 
     @Override
-    public Future<Void> markFormat(int format) {
-        journal.format = Math.max(journal.format, format);
-        return Future.succeededFuture();
-    }
-
-    @Override
     public boolean exists() {
         return journal.exists;
     }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -198,7 +197,6 @@ class OrderKeyTest extends OneGroup {
     @Test
     void theKeyIsFixedAndExcludesOrdered() {
         begin("a");
-        assertEquals(StoredFormat.ORDER_KEYS, journal.format);
         assertEquals(
                 Problem.Kind.CONFLICT,
                 assertThrows(Problem.class, () -> create("order_key", "@.b")).kind());
@@ -213,19 +211,9 @@ class OrderKeyTest extends OneGroup {
     }
 
     @Test
-    void aGroupWithoutAKeyKeepsTheOlderFormat() {
-        append("a");
-        create("order_key", null);
-        assertEquals(StoredFormat.GROUPS, journal.format);
-        assertFalse(
-                journal.records.values().stream().anyMatch(record -> new String(record, UTF_8).contains("order_key")));
-    }
-
-    @Test
-    void aNewerFilterBeginsTheFormatToo() {
+    void aFilterOfTextSurvivesARestart() {
         append("aB");
         create("filter", "has_text_any_case(@.key, 'b')");
-        assertEquals(StoredFormat.ORDER_KEYS, journal.format);
         restart();
         assertEquals("2x1", take("x", 9));
     }

@@ -3,7 +3,6 @@ package dev.tidemark.group;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
@@ -37,16 +36,12 @@ class PostponeTest extends OneGroup {
         create("max_pending", 1, "max_deliveries", 1);
         assertEquals("1x1", take("x", 9));
         assertEquals(0, postpone(DAY_MS, 2));
-        assertEquals(StoredFormat.GROUPS, journal.format);
         assertEquals(1, postpone(366 * DAY_MS, 1));
-        assertEquals(StoredFormat.WAITING_JOBS, journal.format);
         elapse(366 * DAY_MS - 1);
         assertEquals("2x1", take("x", 9));
         settle(Verb.ACK, "x", 2);
-        journal.format = 0;
         restart();
         assertEquals("", take("x", 9));
-        assertEquals(StoredFormat.WAITING_JOBS, journal.format);
         assertEquals(
                 List.of(0L, 1L, ""),
                 List.of(show().oldestPendingMs(), show().scheduled().nextDueInMs(), show().trouble()));

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.group.Settle.Verb;
 import io.vertx.core.Future;
@@ -30,7 +29,6 @@ class SteeringTest extends OneGroup {
         create();
         assertEquals("1x1 2x1", take("x", 2));
         create("paused", true);
-        assertEquals(StoredFormat.PAUSED_GROUPS, journal.format);
         assertTrouble("paused=false");
         assertEquals(1, settle(Verb.ACK, "x", 1));
         elapse(60_000);

@@ -27,7 +27,6 @@ final class StoredJournal {
     final TreeMap<Position, byte[]> records = new TreeMap<>();
     private final List<Gap> gaps = new ArrayList<>();
     boolean exists;
-    int format;
     Position end = Position.ZERO;
 
     /** The position up to which a loss of Redis takes nothing. */

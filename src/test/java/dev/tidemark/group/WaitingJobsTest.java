@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.Settle.Verb;
@@ -27,7 +26,6 @@ class WaitingJobsTest extends OneGroup {
         assertFalse(process.groups.warnings().toString().contains("'a'"));
         assertTrouble("of the key 'a'");
         create("max_waiting", 5_000);
-        assertEquals(StoredFormat.WAITING_JOBS, journal.format);
         assertEquals("", take("x", 9));
         assertTrouble("raise max_waiting");
         create("max_waiting", 20_000);
@@ -92,7 +90,6 @@ class WaitingJobsTest extends OneGroup {
         create("order_key", "@.key", "filter", "@.key != 'c'");
         assertEquals("1x1", take("x", 1));
         create("delay", "366d");
-        assertEquals(StoredFormat.WAITING_JOBS, journal.format);
         Future<Taken> take = ask("x", 9, 9_000, Take.Mode.PLAIN);
         elapse(1_000);
         assertFalse(take.isComplete());

@@ -40,10 +40,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An edge that forwards to a second edge, or to a node that the test plays. */
 class ForwardingIT {
     private static final String EVENTS = "/v1/streams/s/events";
-    private static final String SUBSCRIBE = "/v1/streams/s/subscribe";
+    /** Only a subscription to one member is forwarded. Relays serve the others. */
+    private static final String MEMBER = "?member=0";
+
+    private static final String SUBSCRIBE = "/v1/streams/s/subscribe" + MEMBER;
     private static final String APPEND = EdgeFixture.head("POST " + EVENTS, "Content-Length: 1") + "1";
     private static final String READ = EdgeFixture.head("GET " + EVENTS, "Accept: application/x-ndjson");
-    private static final String FOLLOW = EdgeFixture.head("GET " + EVENTS, "Accept: text/event-stream");
+    private static final String FOLLOW = EdgeFixture.head("GET " + EVENTS + MEMBER, "Accept: text/event-stream");
     private static final String MISDIRECTED = "HTTP/1.1 421 Misdirected\r\nContent-Length: 0\r\n\r\n";
     private static final String PAGE = "http://page.example";
 
@@ -71,8 +74,6 @@ class ForwardingIT {
     @BeforeEach
     void createStream() {
         edge.reads.stream("s").with("0");
-        // Subscriptions are forwarded only to an owner of a version without links.
-        edge.shards.takesCalls = false;
     }
 
     @AfterEach
@@ -178,28 +179,14 @@ class ForwardingIT {
     }
 
     @Test
-    void aSubscriptionStaysOnItsNodeIfTheOwnerTakesCalls() throws Exception {
-        edge.shards.takesCalls = true;
+    void aSubscriptionToAWholeStreamStaysOnItsNode() throws Exception {
         edge.shards.url = null;
         for (String request : List.of(FOLLOW, RawWebSocket.handshake(edge.port, SUBSCRIBE))) {
-            try (RawClient client = edge.raw().send(request)) {
+            try (RawClient client = edge.raw().send(request.replace(MEMBER, ""))) {
                 edge.subscription().hello();
                 assertEquals(
                         request.equals(FOLLOW) ? 200 : 101, client.answer(false).status());
             }
-        }
-    }
-
-    @Test
-    void anEventStreamThatFindsNoOwnerIsToldToComeAgain() throws Exception {
-        edge.shards.takesCalls = true;
-        try (RawClient client = edge.raw().send(FOLLOW)) {
-            var subscription = edge.subscription();
-            subscription.play(
-                    s -> s.interrupted(new Problem(Problem.Kind.UNAVAILABLE, "no owner"), subscription.cursor()));
-            RawClient.Answer answer = client.answer();
-            assertEquals(200, answer.status(), "a browser gives up after any other status");
-            assertTrue(answer.text().contains("event: error"), answer::text);
         }
     }
 
@@ -421,7 +408,6 @@ class ForwardingIT {
         try (EdgeFixture full = new EdgeFixture(
                 EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT), 64L << 20, 2, true)) {
             full.reads.stream("s").with("0");
-            full.shards.takesCalls = false;
             try (RawWebSocket live = new RawWebSocket(full.port, SUBSCRIBE).open();
                     RawClient refused = full.raw().send(FOLLOW)) {
                 RawClient.Answer refusal = refused.answer();

@@ -326,16 +326,6 @@ class LinkTest {
     }
 
     @Test
-    void anOlderNodeIsNotCalled() {
-        second.take(first);
-        first.places.takesCalls = false;
-        assertTrue(problem(first.calls.greet("it"))
-                .detail()
-                .endsWith("takes no calls from other nodes; upgrade that node"));
-        assertEquals(0, first.dialed.get());
-    }
-
-    @Test
     void aCallThatIsTooLargeIsRefused() {
         second.take(first);
         assertEquals(

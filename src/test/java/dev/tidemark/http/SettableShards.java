@@ -12,20 +12,9 @@ final class SettableShards implements ShardMap {
     volatile @Nullable String url;
     volatile boolean here;
     volatile boolean dead;
-    volatile boolean takesCalls = true;
 
     void moveTo(int port) {
         url = "http://127.0.0.1:" + port;
-    }
-
-    @Override
-    public boolean allTakeParts() {
-        return true;
-    }
-
-    @Override
-    public boolean takesCalls(int shard) {
-        return takesCalls;
     }
 
     @Override

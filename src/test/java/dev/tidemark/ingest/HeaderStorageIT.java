@@ -1,7 +1,6 @@
 package dev.tidemark.ingest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Limits;
@@ -135,37 +134,6 @@ class HeaderStorageIT {
             }
             System.out.println("bytes an event, without and with a header: " + Arrays.toString(bytes));
             assertTrue(bytes[0] > 1 && bytes[1] <= bytes[0] + 1, Arrays.toString(bytes));
-        }
-    }
-
-    @Test
-    void aKillAroundTheFirstAppendLeavesNoHeadersWithoutTheMark() throws Exception {
-        for (int round = 0; round < 3; round++) {
-            Path data = work.resolve("data" + round);
-            try (ServerProcess server = ServerProcess.start(data)) {
-                Api api = server.api();
-                assertEquals(
-                        201,
-                        api.send(post(api, "s/events?headers=traceparent", "application/json", "1"))
-                                .status());
-                assertEquals(
-                        400,
-                        api.send(post(api, "s/events?headers=tidemark-sender", "application/json", "1"))
-                                .status());
-                assertFalse(isMarked(data));
-                var sent = api.later(post(api, "s/events", ENVELOPES, largest(0, 1)));
-                // The kill comes at once, at the mark, or after the response.
-                while (round > 0 && !sent.isDone() && (round == 2 || !isMarked(data))) {
-                    Thread.onSpinWait();
-                }
-                server.kill();
-            }
-            boolean wasMarked = isMarked(data);
-            try (ServerProcess server = ServerProcess.start(data)) {
-                boolean isStored =
-                        server.api().get("/v1/streams/s/events").text().contains("headers");
-                assertTrue(isStored ? wasMarked : round < 2, "round " + round);
-            }
         }
     }
 

@@ -384,8 +384,8 @@ public final class FakePrefix implements LiveLog {
     // ---- streams
 
     @Override
-    public void packWhen(BooleanSupplier allowed) {
-        mayPack = allowed;
+    public void pack(Packing packing) {
+        mayPack = () -> packing == Packing.ALWAYS;
     }
 
     @Override

@@ -162,14 +162,14 @@ class OnCallIT {
 
     @Test
     void verifyFindsDamageAgainAfterARestart() throws IOException {
-        shell.serve("TIDEMARK_TEST_CLOCK_OFFSET=-3h TIDEMARK_ARCHIVE_BLOCKS=false tidemark serve");
+        shell.serve("TIDEMARK_TEST_CLOCK_OFFSET=-3h tidemark serve");
         run("tidemark streams create orders roll=hourly live_max_events=1; seq 100000 110000 | tidemark append orders");
         shell.serve("tidemark serve");
         run("""
             file=$(find data/archive -name '*.cq4')
             echo 1 | tidemark append orders
             curl -f -X POST $TIDEMARK_URL/v1/streams/orders/fold
-            printf x | dd of=$file conv=notrunc bs=1 seek=$(grep -abo 105000 $file | head -1 | cut -d: -f1)
+            printf x | dd of=$file conv=notrunc bs=1 seek=$(($(LC_ALL=C grep -aboP '\\x28\\xb5\\x2f\\xfd' $file | head -1 | cut -d: -f1) + 20))
             """);
         shell.serve("tidemark serve");
         assertEquals("ok", check("disk").getString("status"));

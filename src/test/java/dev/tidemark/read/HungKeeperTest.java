@@ -117,14 +117,7 @@ class HungKeeperTest {
         CallerContext callers = CallerContext.of(vertx);
         directory = new StreamDirectory(
                 new Catalog(
-                        new Store(),
-                        null,
-                        StreamSettings.DEFAULT,
-                        List.of(),
-                        0,
-                        clock,
-                        new Random(Seed.value()),
-                        callers),
+                        new Store(), StreamSettings.DEFAULT, List.of(), 0, clock, new Random(Seed.value()), callers),
                 keepers,
                 live -> Future.succeededFuture(),
                 NoSources.NONE,

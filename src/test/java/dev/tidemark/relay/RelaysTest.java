@@ -311,18 +311,6 @@ class RelaysTest {
     }
 
     @Test
-    void aMoveToAnOlderNodeClosesWithTheCursor() {
-        Followed one = follow("latest");
-        pass(5);
-        world.append(2);
-        pass(5);
-        node.older = true;
-        pass(Relay.POLL_MS + 5);
-        assertEquals(List.of("hello", "caughtUp", "events", "closed UNAVAILABLE"), one.recorder.said);
-        assertEquals(world.cursor(2), one.recorder.closedCursor.toString());
-    }
-
-    @Test
     void onGapCloseGivesACursorBehindTheGap() {
         world.append(10).foldAll().trimAll().releaseAll().prune(6);
         Followed one = follow(0, world.cursor(2), Slow.ARCHIVE, true);

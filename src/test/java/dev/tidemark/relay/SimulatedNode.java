@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * The relays of a node with two event loops, over the real reads of a {@link World}.
  *
  * <p>Fault model: a call and its answer take their time; a call may fail before or after it has run, and may run twice; the owner may be
- * away, or be of an older version.
+ * away.
  */
 public final class SimulatedNode implements Shards, Relays.Owners {
     private static final Operations OPERATIONS = new Operations(List.of(ShardReads.class));
@@ -43,7 +43,6 @@ public final class SimulatedNode implements Shards, Relays.Owners {
     Future<Void> secondLoopRuns = Future.succeededFuture();
 
     boolean away;
-    boolean older;
     int starts;
     int pages;
     /** Most calls that didn't wait and were under way at once. */
@@ -137,10 +136,5 @@ public final class SimulatedNode implements Shards, Relays.Owners {
     @Override
     public boolean isServed(StreamName name) {
         return !away;
-    }
-
-    @Override
-    public boolean takesCalls(StreamName name) {
-        return !older;
     }
 }

@@ -1,19 +1,14 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.catalog.RecordText;
-import dev.tidemark.event.id.StreamId;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
-import dev.tidemark.tier.StoreUrl;
-import dev.tidemark.tier.backup.Backup;
 import io.vertx.core.json.JsonObject;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
@@ -56,8 +51,7 @@ class BlockFormatIT extends FormatSample {
     void aKilledServerGoesOn() throws IOException {
         try (ServerProcess server = startKilled()) {
             JsonObject streams = recorded.getJsonObject("killed");
-            NewerFormatContract.SOON.untilAsserted(
-                    () -> SamplesIT.assertHas(streams, Release.streams(server.api()), ""));
+            Waiting.await().untilAsserted(() -> SamplesIT.assertHas(streams, Release.streams(server.api()), ""));
             for (String stream : STREAMS) {
                 assertTrue(batch(server.api(), stream, 1).json().getBoolean("duplicate"));
                 assertTrue(batch(server.api(), stream, 2).json().getBoolean("duplicate"));
@@ -82,32 +76,6 @@ class BlockFormatIT extends FormatSample {
         }
     }
 
-    /** The command of an older version doesn't say which formats it reads. */
-    @Test
-    void aClientThatNamesNoFormatGetsSegmentsWithoutBlocks() throws IOException {
-        Backup backup = Backup.open(
-                StoreUrl.parse(Files.createDirectories(work.resolve("plain"))
-                                .toUri()
-                                .toString())
-                        .open(),
-                hole -> {});
-        try (ServerProcess server = startFilled()) {
-            for (String stream : STREAMS) {
-                String record = server.api().get(Api.stream(stream) + "/record").text();
-                StreamId id = RecordText.parse(record).id();
-                backup.record(id, record);
-                byte[] segment =
-                        server.api().get(Api.stream(stream) + "/segment").bytes();
-                assertTrue(backup.add(id, new ByteArrayInputStream(segment), () -> {}) > 0);
-            }
-        }
-        restore("plain");
-        assertFalse(Files.readString(work.resolve("restored/id")).contains("format"));
-        try (ServerProcess restored = start("restored", Map.of())) {
-            assertHasCopied(restored);
-        }
-    }
-
     private void assertHasCopied(ServerProcess server) {
         for (String stream : STREAMS) {
             SamplesIT.assertHas(
@@ -118,8 +86,8 @@ class BlockFormatIT extends FormatSample {
     }
 
     private static JsonObject whenFinal(Api api, int events) {
-        NewerFormatContract.SOON.until(
-                () -> api.events("/v1/streams/sorted/events?view=sealed").size() == events);
+        Waiting.await()
+                .until(() -> api.events("/v1/streams/sorted/events?view=sealed").size() == events);
         return Release.streams(api);
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.Json;
@@ -47,7 +48,7 @@ class ErasuresFormatIT extends FormatSample {
             assertEquals(List.of("2", "{\"erased\":true}", "4"), payloads(server.api(), stream));
         }
         server.api().append("o/1", List.of("9"));
-        NewerFormatContract.SOON.until(() -> copies(server.api()).contains(9));
+        Waiting.await().until(() -> copies(server.api()).contains(9));
         assertEquals(List.of(7, "blank", 9), copies(server.api()));
         assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 10\n"));
     }
@@ -87,13 +88,13 @@ class ErasuresFormatIT extends FormatSample {
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             server.api().append("o/1", List.of("7", "8"));
             server.api().put("all", "{\"collect\":\"o/\"}");
-            NewerFormatContract.SOON.until(() -> copies(server.api()).contains(8));
+            Waiting.await().until(() -> copies(server.api()).contains(8));
             String last =
                     Api.ids(server.api().events(Api.stream("all") + "/events")).get(1);
             Command.against(server.url(), "erase", "all", "--yes", "--id", last).succeeded();
             fillAndErase(server, "swept");
-            NewerFormatContract.SOON.until(
-                    () -> !server.api().get(Api.stream("swept")).json().getBoolean("erasing"));
+            Waiting.await()
+                    .until(() -> !server.api().get(Api.stream("swept")).json().getBoolean("erasing"));
             server.terminate();
         }
         settings.remove("TIDEMARK_ERASE_WITHIN");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
@@ -43,8 +44,8 @@ class GroupFormatIT extends FormatSample {
     }
 
     private void assertGoesOn(ServerProcess server, String moment, int next) {
-        NewerFormatContract.SOON.untilAsserted(
-                () -> SamplesIT.assertHas(recorded.getJsonObject(moment), groups(server.api()), moment));
+        Waiting.await()
+                .untilAsserted(() -> SamplesIT.assertHas(recorded.getJsonObject(moment), groups(server.api()), moment));
         GroupAt billing = group(server.api(), "billing");
         assertEquals(IntStream.range(next, 10).boxed().toList(), billing.rest());
         billing.post("retry", new JsonObject());

@@ -53,8 +53,7 @@ class LongFilesFormatIT extends FormatSample {
 
     @Override
     JsonObject record(Path into) {
-        Map<String, String> small =
-                Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "none", "TIDEMARK_ARCHIVE_FILE_BYTES", "8KiB");
+        Map<String, String> small = Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "none", "TIDEMARK_TEST_FILE_BYTES", "8KiB");
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), small)) {
             Api api = server.api();
             new PastDays(1).archive(api, "single", 20, 0);

@@ -14,16 +14,13 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import javax.tools.ToolProvider;
 
-/** A later version of the server: this build with another {@link StoredFormat}, in which the setting {@code late} is new. */
+/** A later version of the server: this build with another {@link StoredFormat}. */
 final class NextBuild {
     private static final String SOURCE = """
             package dev.tidemark.event;
 
             public final class StoredFormat {
                 public static int newest() { return %1$d; }
-                public static int ofStreamsIn(int directoryFormat) { return directoryFormat; }
-
-                public static int of(dev.tidemark.event.settings.Setting setting) { return setting.key().equals("late") ? %1$d : 1; }
 
                 public static String refusal(String place, int format) { return place + " has format " + format; }
             }

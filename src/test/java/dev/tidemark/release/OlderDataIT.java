@@ -2,10 +2,10 @@ package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The data of formats 1 to 6 gets format 8 only if its operator sets {@code archive.young_bytes: auto}, and stays whole either way. */
+/** The data of formats 1 to 6 gets today's format and today's defaults, and stays whole. */
 @Nightly
 class OlderDataIT {
     private static final int FLEET = 1_000;
-    /** The samples whose servers are killed. The others reach the same two formats, and stop in order. */
+    /** The samples whose servers are killed. The others stop in order. */
     private static final String KILLED = System.getProperty("tidemark.killed", "releases/.*|formats/6");
 
     @TempDir
@@ -36,16 +36,15 @@ class OlderDataIT {
 
     private JsonObject recorded;
 
-    /** Format 2 is that of clusters; {@link OlderServerIT} upgrades one. */
     @ParameterizedTest
     @ValueSource(strings = {"releases/0.1.0/samples", "formats/3", "formats/4", "formats/5", "formats/6"})
-    void theFormatRisesOnlyWithAuto(String sample) throws Exception {
+    void manyStreamsBeginTheSharedQueue(String sample) throws Exception {
         Release.tar("-xzf", Path.of("src/test/resources", sample + ".tar.gz"), "--no-same-owner", "-C", work);
         recorded = new JsonObject(Files.readString(work.resolve("recorded.json")));
         Map<String, List<String>> events = new TreeMap<>();
-        try (ServerProcess server = start("default", 10)) {
+        try (ServerProcess server = start("auto", 10)) {
             Api api = server.api();
-            int before = format();
+            assertEquals(StoredFormat.newest(), format());
             for (String stream : Release.streams(api).fieldNames()) {
                 JsonObject settings = api.get(Api.stream(stream)).json().getJsonObject("settings");
                 if (settings.getString("expire_after", "none").equals("none")) {
@@ -53,23 +52,22 @@ class OlderDataIT {
                 }
             }
             assertFalse(events.isEmpty());
-            // So many folders take long, and only the oldest sample gets them: the others reach format 8 from format 6.
+            // So many folders take long, and only the oldest sample gets them: the others get the queue from a size.
             IntStream.range(0, sample.startsWith("releases/") ? FLEET : 1)
                     .forEach(n -> assertEquals(201, api.put("device-" + n, "{}").status()));
             events.put("device-0", List.of());
             goOn(api, events);
+            if (sample.startsWith("releases/")) {
+                Waiting.await().until(() -> Files.exists(work.resolve("data/needs-shared-queue")));
+            }
             server.terminate();
-            // The first fold of a batch may begin blocks.
-            assertTrue(format() <= Math.max(before, StoredFormat.BLOCKS), "format " + format());
         }
         try (ServerProcess server = start("8KiB", 100)) {
             goOn(server.api(), events);
-            assertEquals(StoredFormat.SHARED_QUEUE, format());
             end(server, sample);
         }
         for (int laterSeconds : List.of(200, 300)) {
             try (ServerProcess server = start("auto", laterSeconds)) {
-                NewerFormatContract.SOON.until(() -> format() == StoredFormat.PIECES);
                 goOn(server.api(), events);
                 if (laterSeconds == 200) {
                     end(server, sample);

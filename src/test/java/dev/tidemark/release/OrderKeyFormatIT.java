@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
@@ -32,8 +33,7 @@ class OrderKeyFormatIT extends FormatSample {
 
     private void assertGoesOn(ServerProcess server, String moment, List<Integer> rest) throws IOException {
         GroupAt group = group(server);
-        NewerFormatContract.SOON.untilAsserted(
-                () -> SamplesIT.assertHas(recorded.getJsonObject(moment), group.state(), moment));
+        Waiting.await().untilAsserted(() -> SamplesIT.assertHas(recorded.getJsonObject(moment), group.state(), moment));
         assertTrue(
                 server.api().get(group.path() + "/pending?dead=true").text().contains("\"last_failure\":\"no funds\""));
         assertEquals(rest, group.rest());

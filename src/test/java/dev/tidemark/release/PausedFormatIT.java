@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
@@ -31,8 +32,7 @@ class PausedFormatIT extends FormatSample {
 
     private void assertGoesOn(ServerProcess server) throws IOException {
         GroupAt group = group(server);
-        NewerFormatContract.SOON.untilAsserted(
-                () -> SamplesIT.assertHas(recorded.getJsonObject("g"), group.state(), "g"));
+        Waiting.await().untilAsserted(() -> SamplesIT.assertHas(recorded.getJsonObject("g"), group.state(), "g"));
         assertEquals(List.of(), group.rest());
         assertEquals(200, group.put("{\"paused\":false}").status());
         assertEquals(List.of(2, 3), group.rest());

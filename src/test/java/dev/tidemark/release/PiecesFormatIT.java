@@ -50,8 +50,7 @@ class PiecesFormatIT extends FormatSample {
 
     private void assertGoesOn(ServerProcess server, String moment) throws IOException {
         Api api = server.api();
-        NewerFormatContract.SOON.untilAsserted(
-                () -> SamplesIT.assertHas(recorded.getJsonObject(moment), answers(api), moment));
+        Waiting.await().untilAsserted(() -> SamplesIT.assertHas(recorded.getJsonObject(moment), answers(api), moment));
         assertTrue(Release.produce(api, 0).json().getBoolean("duplicate"));
         for (String stream : STREAMS) {
             assertEquals(201, api.append(stream, List.of("9")).status(), stream);
@@ -90,7 +89,7 @@ class PiecesFormatIT extends FormatSample {
 
     @Test
     void verifyFindsAStreamInBothPlacesOrFailsAndWritesNothing() throws IOException {
-        List<String> before = NewerFormatContract.files(work.resolve("data"));
+        List<String> before = NewerFormatIT.files(work.resolve("data"));
         Command plain = verify("data", "plain").succeeded();
         // The server of a sample may have written to the queue just before its kill.
         String verdict = plain.text().replaceFirst("^.*: note: .*was written after the last clean stop.*\n", "");
@@ -105,7 +104,7 @@ class PiecesFormatIT extends FormatSample {
             assertEquals(1, refused.exit());
             assertTrue(refused.err().contains("there is no stream '" + name + "'"), refused::err);
         }
-        assertEquals(before, NewerFormatContract.files(work.resolve("data")));
+        assertEquals(before, NewerFormatIT.files(work.resolve("data")));
     }
 
     @Test
@@ -154,8 +153,7 @@ class PiecesFormatIT extends FormatSample {
         JsonObject answers = new JsonObject();
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             Api api = server.api();
-            NewerFormatContract.SOON.until(
-                    () -> server.log().stream().anyMatch(line -> line.contains("share one queue")));
+            Waiting.await().until(() -> server.log().stream().anyMatch(line -> line.contains("share one queue")));
             archive(api, "deleted", "1");
             archive(api, "plain", "1");
             archive(api, "plain", "\"twö\"");
@@ -168,7 +166,7 @@ class PiecesFormatIT extends FormatSample {
             for (int fold = 0; fold < 3; fold++) {
                 archive(api, "based", "\"" + new BigInteger(36_000, random).toString(36) + "\"");
             }
-            NewerFormatContract.SOON.until(() -> Files.exists(into.resolve("data/archive/based")));
+            Waiting.await().until(() -> Files.exists(into.resolve("data/archive/based")));
             server.terminate();
         }
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
@@ -33,7 +34,7 @@ class SpreadFormatIT extends FormatSample {
     }
 
     private static ServerProcess serving(ServerProcess node) {
-        NewerFormatContract.SOON.until(() -> NewerFormatContract.serves(node, 2));
+        Waiting.await().until(() -> NewerFormatIT.serves(node, 2));
         return node;
     }
 
@@ -67,8 +68,9 @@ class SpreadFormatIT extends FormatSample {
                     api.fold("plain");
                 }
             }
-            NewerFormatContract.SOON.until(
-                    () -> api.events("/v1/streams/sorted/events?view=sealed").size() == 8);
+            Waiting.await()
+                    .until(() ->
+                            api.events("/v1/streams/sorted/events?view=sealed").size() == 8);
             JsonObject answers = JsonObject.of("streams", Release.streams(api));
             node.kill();
             return answers;

@@ -3,9 +3,9 @@ package dev.tidemark.release;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.archive.Trees;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
@@ -39,7 +39,7 @@ class TermsFormatIT extends FormatSample {
     }
 
     private static ServerProcess serving(ServerProcess node) {
-        NewerFormatContract.SOON.until(() -> NewerFormatContract.serves(node, 2));
+        Waiting.await().until(() -> NewerFormatIT.serves(node, 2));
         return node;
     }
 
@@ -78,13 +78,12 @@ class TermsFormatIT extends FormatSample {
                         RedisProcess.start(Files.createDirectories(into.resolve("redis")), TestJvms.freePort());
                 ServerProcess node = serving(ServerProcess.start(into.resolve("old"), ofNode(into, redis)))) {
             Api api = node.api();
-            NewerFormatContract.SOON.until(() -> copies(into).size() == 2);
-            assertEquals(StoredFormat.TERMS, api.get("/v1/cluster").json().getInteger("format"));
-            NewerFormatContract.SOON.until(() -> Release.produce(api, 0).status() < 300);
+            Waiting.await().until(() -> copies(into).size() == 2);
+            Waiting.await().until(() -> Release.produce(api, 0).status() < 300);
             api.fold("plain");
             Trees.copy(redis.directory(), into.resolve("stale-redis"));
             List<String> before = copies(into);
-            NewerFormatContract.SOON.pollInterval(Duration.ofSeconds(1)).until(() -> {
+            Waiting.await().pollInterval(Duration.ofSeconds(1)).until(() -> {
                 api.append("plain", List.of("1"));
                 return !copies(into).equals(before);
             });

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
@@ -48,8 +49,9 @@ class WaitingJobsFormatIT extends FormatSample {
                 state.put("passed", state.getInteger("passed") + gaps);
                 state.getMap().computeIfPresent("missed", (field, missed) -> (int) missed + gaps);
             }
-            NewerFormatContract.SOON.untilAsserted(
-                    () -> SamplesIT.assertHas(state, group(server, name).state(), name));
+            Waiting.await()
+                    .untilAsserted(
+                            () -> SamplesIT.assertHas(state, group(server, name).state(), name));
         }
         assertEquals(List.of(IN_2038, 0, 7), group(server, "plain").rest());
         assertEquals(List.of(0), group(server, "due").rest());

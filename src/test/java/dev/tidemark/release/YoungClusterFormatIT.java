@@ -38,7 +38,7 @@ class YoungClusterFormatIT extends FormatSample {
     }
 
     private static ServerProcess serving(ServerProcess node) {
-        NewerFormatContract.SOON.until(() -> NewerFormatContract.serves(node, 2));
+        Waiting.await().until(() -> NewerFormatIT.serves(node, 2));
         return node;
     }
 

@@ -192,20 +192,4 @@ class RemoteReadsTest {
         }
         assertEquals(List.of(1L << 20, 1L << 20, 64L << 20, 64L << 20), bytes);
     }
-
-    @Test
-    void aPeekAtAnOlderNodeIsATail() {
-        world.append(5);
-        ShardReads local = new LocalReads(world, world.reads(), () -> world);
-        ShardReads older = (ShardReads) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {ShardReads.class},
-                (proxy, call, arguments) -> call.getName().equals("peek")
-                        ? Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "upgrade that node"))
-                        : call.invoke(local, arguments));
-        assertEquals(
-                3,
-                Slice.count(result(remote(older).peek(name(), 3, View.LIVE, 1 << 20))
-                        .events()));
-    }
 }

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
@@ -18,8 +19,10 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -30,8 +33,7 @@ class RetentionIT {
     private static final long HOUR_MS = 3_600_000;
 
     @RegisterExtension
-    static final RunningServer SERVER =
-            new RunningServer(Map.of("TIDEMARK_FOLD_MAX_LAG", "1s", "TIDEMARK_ARCHIVE_BLOCKS", "false"));
+    static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_FOLD_MAX_LAG", "1s"));
 
     private static Api api() {
         return SERVER.sharedApi();
@@ -222,10 +224,11 @@ class RetentionIT {
     private static final int HOURS = 100;
     private static final int EACH = 200;
 
-    /** Imports events of 1 KiB, so many in each of the last hours; gives their ids. */
+    /** Imports events that take 1 KiB in the archive, so many in each of the last hours; gives their ids. */
     private static List<String> importHours(String stream) {
         long first = (System.currentTimeMillis() / HOUR_MS - HOURS) * HOUR_MS;
-        String filler = "x".repeat(1_000);
+        Random random = new Random(Seed.value());
+        byte[] noise = new byte[1_000];
         List<String> ids = new ArrayList<>();
         for (int hour = 0; hour < HOURS; hour++) {
             List<String> lines = new ArrayList<>();
@@ -233,7 +236,9 @@ class RetentionIT {
                 String id =
                         EventId.of(new Position(first + hour * HOUR_MS + i, 0)).toString();
                 ids.add(id);
-                lines.add("{\"id\":\"" + id + "\",\"data\":\"" + filler + "\"}");
+                random.nextBytes(noise);
+                lines.add("{\"id\":\"" + id + "\",\"data\":\""
+                        + Base64.getEncoder().encodeToString(noise) + "\"}");
             }
             byte[] body = String.join("\n", lines).getBytes(StandardCharsets.UTF_8);
             Api.Answer answer = api().append(stream, "application/vnd.tidemark.events+ndjson", body);

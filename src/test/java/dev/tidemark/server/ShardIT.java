@@ -139,8 +139,7 @@ class ShardIT {
                     new RealMachine(vertx, clock, new MemoryPool()),
                     configuration.get(ConfigurationKey.DATA),
                     configuration.get(ConfigurationKey.CLUSTER_SHARDS),
-                    node,
-                    format -> Future.succeededFuture());
+                    node);
             hosts.add(shards);
         }
 

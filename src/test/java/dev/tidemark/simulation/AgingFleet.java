@@ -136,7 +136,7 @@ final class AgingFleet {
             scene.run(5_000);
         } else {
             if (world.oneIn(8)) {
-                scene.settings.put("archive.file_bytes", world.oneOf(Plan.FILE_BYTES));
+                scene.settings.put("test.file_bytes", world.oneOf(Plan.FILE_BYTES));
             }
             scene.start();
         }

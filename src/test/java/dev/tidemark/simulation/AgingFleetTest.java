@@ -10,13 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.Slow;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +40,7 @@ class AgingFleetTest {
         World world = Seeds.newWorld(seed);
         Plan.Kind kind = List.of(SERVER, SERVER_WITH_TIER, CLUSTER).get((int) (seed % 3));
         String settings =
-                "memory.idle_after=1s erase_within=8s tier.max_lag=6s archive.young_bytes=%s archive.file_bytes=%s %s"
+                "memory.idle_after=1s erase_within=8s tier.max_lag=6s archive.young_bytes=%s test.file_bytes=%s %s"
                         .formatted(
                                 world.oneOf(List.of("1KiB", "1KiB", "auto", "none")),
                                 world.oneOf(Plan.FILE_BYTES),
@@ -115,15 +113,13 @@ class AgingFleetTest {
             assertEquals(11, segments, 1);
             assertEquals(31.5, daysKept(s), 1.5);
             assertTrue(s.kept("s").erasure().isEmpty());
-            // The bucket has events, not files, so an earlier release reads it.
-            assertEquals(Map.of(), s.objects("owner/needs-a-newer-version_format-11"));
         });
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"archive_max_age=30d", "archive_max_bytes=1KiB", "none=none"})
     void aStreamWhoseFilesMustStayStaysIdle(String limit) throws Exception {
-        play(SERVER_WITH_TIER, YOUNG + " archive.file_bytes=8KiB tier.max_lag=1s tier.local_max_age=10d", s -> {
+        play(SERVER_WITH_TIER, YOUNG + " test.file_bytes=8KiB tier.max_lag=1s tier.local_max_age=10d", s -> {
             days(s, 20);
             String[] setting = limit.split("=", 2);
             s.create("s", setting[0].equals("none") ? Map.of() : Map.of(setting[0], setting[1]));
@@ -182,20 +178,15 @@ class AgingFleetTest {
     }
 
     @Test
-    void dataOfAnEarlierReleaseKeepsDailyFilesUntilASizeIsSet() throws Exception {
-        play(SERVER, FOLDERS, s -> {
-            s.stop();
-            Files.delete(s.directory().resolve(LongFiles.BY_DEFAULT));
-            s.start();
+    void theNewestOfDailyFilesBecomesLong() throws Exception {
+        play(SERVER, FOLDERS + " test.file_bytes=none", s -> {
             List<String> events = days(s, 3);
             assertEquals(3, AgingFleet.rollFiles(s, "s"));
-            assertFalse(s.figures().archive().longFiles().mayExist());
 
-            s.settings.put("archive.file_bytes", "4MiB");
+            s.settings.put("test.file_bytes", "4MiB");
             s.stopAndStart();
             events.addAll(days(s, 5));
             assertEquals(3, AgingFleet.rollFiles(s, "s"));
-            assertTrue(s.figures().archive().longFiles().mayExist());
             s.assertWhole("s", events);
         });
     }

@@ -7,7 +7,6 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.ReservedType;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -217,7 +216,7 @@ final class BackupPromises {
         world.check(
                 stream.events().isEmpty()
                         || Finish.of(stream.events().lastEntry().getValue()) == null
-                        || record.storedFormat() >= StoredFormat.LIFETIMES,
+                        || record.mayEnd(),
                 "the restored record of %s doesn't allow for its finish",
                 id);
     }

@@ -1,7 +1,6 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.backend.Backend;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -170,9 +169,7 @@ final class BackupRequests implements BackupSource {
                 name,
                 part.member(),
                 "segment after " + after,
-                backend -> backend.reads()
-                        .copy(name, after)
-                        .map(begun -> new Copy(begun.inFormat(StoredFormat.newest()), Vertx.currentContext())));
+                backend -> backend.reads().copy(name, after).map(begun -> new Copy(begun, Vertx.currentContext())));
         Buffer segment = Buffer.buffer();
         for (int number = 0; ; number++) {
             byte[] piece = piece(name, copy, number);

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A compaction of the shared queue drops only what another copy holds, or what is recorded as lost. */
 class CompactionScriptsTest {
-    private static final String SETTINGS = YOUNG + " erase_within=8s archive.file_bytes=none tier.max_lag=6s";
+    private static final String SETTINGS = YOUNG + " erase_within=8s test.file_bytes=none tier.max_lag=6s";
     private static final long SETTLED_MS = 40_000;
     private static final long HOUR_MS = 3_600_000;
 

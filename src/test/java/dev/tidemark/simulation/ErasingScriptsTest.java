@@ -15,7 +15,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finding;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -122,7 +121,7 @@ class ErasingScriptsTest {
     @ParameterizedTest
     @CsvSource({
         "SERVER," + YOUNG,
-        "SERVER," + FOLDERS + " archive.blocks=false",
+        "SERVER," + FOLDERS,
         "SERVER_WITH_TIER," + YOUNG,
         "SERVER_WITH_TIER," + FOLDERS,
         "SERVER_WITH_TIER," + FOLDERS + " tier.local_max_age=1h",
@@ -152,9 +151,8 @@ class ErasingScriptsTest {
                             .kind());
             Remains backup = new Remains();
             backup.searchSegment(
-                    s.call(backend -> backend.reads()
-                            .copy(S, Position.ZERO)
-                            .compose(copy -> all(copy.inFormat(StoredFormat.newest()), Buffer.buffer()))),
+                    s.call(backend ->
+                            backend.reads().copy(S, Position.ZERO).compose(copy -> all(copy, Buffer.buffer()))),
                     "the backup");
             assertTrue(marked("c e g h").containsAll(backup.found.keySet()), backup.found::toString);
             s.killAndStart();

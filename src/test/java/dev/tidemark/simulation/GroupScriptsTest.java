@@ -7,10 +7,8 @@ import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Event;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -356,27 +354,6 @@ class GroupScriptsTest {
             pause(s, false);
             assertEquals(ids.subList(2, 3), take(s, 9));
         });
-    }
-
-    /** Long files give a data directory the same format, and must not shut older servers out of its tier. */
-    @ParameterizedTest
-    @ValueSource(strings = {FOLDERS, ShardScene.YOUNG})
-    void onlyAPauseMarksTheTierOfASingleServer(String settings) throws Exception {
-        play(Plan.Kind.SERVER_WITH_TIER, settings + " tier.max_lag=1s", s -> {
-            begin(s, 1, Map.of());
-            s.run(15_000);
-            assertFalse(isMarkedForPauses(s));
-            pause(s, true);
-            s.run(15_000);
-            assertTrue(isMarkedForPauses(s));
-            s.stop();
-            s.startFromTier();
-            assertEquals(List.of(), take(s, 9));
-        });
-    }
-
-    private static boolean isMarkedForPauses(ShardScene s) {
-        return s.world.bucket.keySet().stream().anyMatch(name -> name.endsWith("format-" + StoredFormat.PAUSED_GROUPS));
     }
 
     private static void pause(ShardScene s, boolean pauses) {

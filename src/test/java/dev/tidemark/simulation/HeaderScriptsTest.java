@@ -107,7 +107,7 @@ class HeaderScriptsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SERVER, 1, " + FOLDERS + " archive.blocks=false",
+        "SERVER, 1, " + FOLDERS,
         "SERVER_WITH_TIER, 1, " + YOUNG,
         "SERVER_WITH_TIER, 2, " + FOLDERS + " redis.pack=on",
         "CLUSTER, 1, " + YOUNG,
@@ -214,7 +214,7 @@ class HeaderScriptsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SERVER, " + FOLDERS + " archive.blocks=false",
+        "SERVER, " + FOLDERS,
         "SERVER_WITH_TIER, " + YOUNG,
         "SERVER_WITH_TIER, " + FOLDERS + " redis.pack=on",
         "CLUSTER, " + YOUNG + " redis.pack=on"

@@ -32,17 +32,17 @@ final class JoinedFaults {
         if (losesRedis && late.oneIn(2)) {
             bySteps.put(late.nextInt(steps / 3, steps), () -> new LateBackup(world, late, site, traffic).run());
         }
-        if (losesRedis && plan.inCluster() && plan.copiesReservations() && dice.oneIn(2)) {
+        if (losesRedis && plan.inCluster() && !plan.takesOverUnsafely() && dice.oneIn(2)) {
             bySteps.put(dice.nextInt(steps / 3, steps), new TwoPrimaries(world, dice, site, traffic)::run);
         }
-        if (losesRedis && plan.inCluster() && plan.copiesReservations() && dice.oneIn(2)) {
+        if (losesRedis && plan.inCluster() && !plan.takesOverUnsafely() && dice.oneIn(2)) {
             Fault fault = dice.oneIn(4)
                     ? new ClockAhead(world, dice, site, traffic)::run
                     : new StaleReplica(world, dice, site, traffic)::run;
             bySteps.put(dice.nextInt(steps / 3, steps), fault);
         }
         Dice zones = world.dice("zones");
-        if (losesRedis && plan.inCluster() && plan.copiesReservations()) {
+        if (losesRedis && plan.inCluster() && !plan.takesOverUnsafely()) {
             bySteps.put(zones.nextInt(steps / 3, steps), new Zones(world, zones, site, traffic, node -> {})::run);
         }
         if (plan.inCluster() && (losesRedis || dice.oneIn(2))) {

@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ExpectedEnd;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -144,11 +143,7 @@ class LeaseScriptsTest {
                     "tail", backend -> backend.reads().tail(name, 1, View.LIVE, 1 << 20),
                     "peek", backend -> backend.reads().peek(name, 1, View.LIVE, 1 << 20),
                     "event", backend -> backend.reads().event(name, id),
-                    "copy",
-                            backend -> backend.reads()
-                                    .copy(name, Position.ZERO)
-                                    .compose(copy ->
-                                            copy.inFormat(StoredFormat.HEADERS).next()),
+                    "copy", backend -> backend.reads().copy(name, Position.ZERO).compose(copy -> copy.next()),
                     "rising",
                             backend -> backend.reads()
                                     .scan(name, ReadRequest.oldest(1, View.LIVE))

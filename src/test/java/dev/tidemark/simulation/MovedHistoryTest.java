@@ -32,7 +32,7 @@ class MovedHistoryTest {
         return Stream.of(
                 Arguments.of(SERVER_WITH_TIER, FOLDERS),
                 Arguments.of(SERVER_WITH_TIER, YOUNG),
-                Arguments.of(SERVER_WITH_TIER, FOLDERS + " archive.file_bytes=none"),
+                Arguments.of(SERVER_WITH_TIER, FOLDERS + " test.file_bytes=none"),
                 Arguments.of(CLUSTER, FOLDERS));
     }
 
@@ -100,7 +100,7 @@ class MovedHistoryTest {
     @ParameterizedTest
     @ValueSource(strings = {"default", "none"})
     void aLossAtTheEndOfAFileCostsNoLaterEventWithinTheLimit(String fileBytes) throws Exception {
-        play(Plan.Kind.SERVER, FOLDERS + " fold_max_lag=1s archive.file_bytes=" + fileBytes, s -> {
+        play(Plan.Kind.SERVER, FOLDERS + " fold_max_lag=1s test.file_bytes=" + fileBytes, s -> {
             LimitedClient stream = new LimitedClient(s.world, s.site, s.model);
             stream.limitTo(Long.MAX_VALUE);
             stream.addDays(16);

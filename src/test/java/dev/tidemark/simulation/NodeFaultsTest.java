@@ -377,9 +377,8 @@ class NodeFaultsTest {
     }
 
     @Test
-    void aNewFormatIsMarkedInTheFolderOfEachShard() throws Exception {
-        NodeScene.play("archive.blocks=false", scene -> {
-            scene.create(StreamKind.SPREAD_WINDOWED);
+    void theFirstNodeMarksTheTierAndTheFolderOfEachShard() throws Exception {
+        NodeScene.play(scene -> {
             scene.world()
                     .folders
                     .forEach((folder, objects) ->

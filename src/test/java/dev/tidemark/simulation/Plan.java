@@ -30,7 +30,7 @@ record Plan(
         boolean losesPower,
         Map<String, String> settings,
         List<StreamKind> streams) {
-    static final List<String> FILE_BYTES = List.of("default", "default", "4KiB", "32KiB", "none");
+    static final List<String> FILE_BYTES = List.of("4MiB", "4MiB", "4KiB", "32KiB", "none");
 
     enum Kind {
         SERVER,
@@ -58,7 +58,7 @@ record Plan(
         Map<String, String> settings = new TreeMap<>();
         settings.put("redis.pack", world.planDice.oneIn(2) ? "on" : "off");
         settings.put("archive.young_bytes", !young ? "none" : world.planDice.oneIn(3) ? "auto" : "1KiB");
-        settings.put("archive.file_bytes", world.dice("long files").oneOf(FILE_BYTES));
+        settings.put("test.file_bytes", world.dice("long files").oneOf(FILE_BYTES));
         if (!world.planDice.oneIn(3)) {
             settings.put("streams.defaults.live_max_age", defaultLags ? "15s" : "2s");
         }
@@ -132,11 +132,6 @@ record Plan(
         return "true".equals(settings.get("cluster.unsafe_takeover"));
     }
 
-    /** False if the cluster keeps to the format of an earlier release. */
-    boolean copiesReservations() {
-        return isNewCluster() && !takesOverUnsafely();
-    }
-
     int shards() {
         return inCluster() ? Integer.parseInt(settings.getOrDefault("cluster.shards", "1")) : 1;
     }
@@ -163,11 +158,10 @@ record Plan(
                 real.limits(),
                 real.streams(),
                 real.redis(),
-                real.blocks(),
+                real.packing(),
                 new QueueOptions(
-                        Math.min(young.youngBytes(), 2 << 10),
-                        young.choice(),
-                        young.isNewData(),
+                        Math.min(young.bytesMax(), 2 << 10),
+                        young.isAuto(),
                         young.eraseWithinMs(),
                         smallMemory ? 4 << 10 : young.fileBytes(),
                         young.isOurs()),
@@ -183,17 +177,17 @@ record Plan(
                 real.measured());
     }
 
-    /** False for a cluster of an earlier release, whose queue stays in format 6 unless an owner has {@code auto}. */
+    /** False for a cluster of an earlier release, whose tier has a claim but no format's mark. */
     boolean isNewCluster() {
         return streams.size() != 3;
     }
 
-    /** Some runs change {@code archive.young_bytes} and {@code archive.file_bytes} with each owner. */
+    /** Some runs change {@code archive.young_bytes} and {@code test.file_bytes} with each owner. */
     Configuration configuration(World world, Path data) {
         Map<String, String> all = new TreeMap<>(settings);
         if (streams.size() == 6 && loss != Loss.QUEUE_END) {
             all.put("archive.young_bytes", world.planDice.oneOf(List.of("none", "auto", "1KiB")));
-            all.put("archive.file_bytes", world.dice("long files").oneOf(FILE_BYTES));
+            all.put("test.file_bytes", world.dice("long files").oneOf(FILE_BYTES));
         }
         all.putAll(Map.of(
                 "data",

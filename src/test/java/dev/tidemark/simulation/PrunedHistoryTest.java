@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Events whose files are pruned may still be in the tier or in a backup. */
 class PrunedHistoryTest {
     private static final StreamName NAME = new StreamName("s");
-    private static final String QUICK = " fold_max_lag=1s tier.max_lag=1s archive.file_bytes=none";
+    private static final String QUICK = " fold_max_lag=1s tier.max_lag=1s test.file_bytes=none";
 
     /** Lets time pass. Later requests go to the stream's owner. */
     private static void run(ShardScene s, long ms) throws IOException {

@@ -169,13 +169,7 @@ class QuietStreamsTest {
                 assertDoesNotThrow(() -> ShardMetrics.class.getConstructors()[0].newInstance(parts.toArray()));
         Scrape scrape = new Scrape();
         new HealthChecks(
-                        slow,
-                        server.site.owner.configuration,
-                        none -> {},
-                        List::of,
-                        false,
-                        real.retentionClock(),
-                        () -> false)
+                        slow, server.site.owner.configuration, none -> {}, List::of, real.retentionClock(), () -> false)
                 .measure(scrape);
         return Double.parseDouble(scrape.text()
                 .split("\ntidemark_streams ", -1)[1]

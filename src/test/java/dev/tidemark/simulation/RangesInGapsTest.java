@@ -90,7 +90,7 @@ class RangesInGapsTest {
     void anArchivedGapEndsManyEventsAfterTheRange(Plan.Kind kind) throws Exception {
         ShardScene.play(
                 kind,
-                ShardScene.FOLDERS + (kind == Plan.Kind.SERVER ? "" : " tier.local_max_age=1h archive.file_bytes=none"),
+                ShardScene.FOLDERS + (kind == Plan.Kind.SERVER ? "" : " tier.local_max_age=1h test.file_bytes=none"),
                 s -> {
                     Position lost = appendBeforeManyOthers(s, SURVIVORS);
                     StripeId key = keyOf(s, lost);

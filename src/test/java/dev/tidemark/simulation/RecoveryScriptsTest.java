@@ -427,7 +427,7 @@ class RecoveryScriptsTest {
     @ParameterizedTest
     @CsvSource({"0,true", "1,true", "2,true", "1,false"})
     void aBackupNamesAStreamWithAMissingOrDamagedFile(int number, boolean isMissing) throws Exception {
-        play(SERVER, FOLDERS + " archive.file_bytes=none", s -> {
+        play(SERVER, FOLDERS + " test.file_bytes=none", s -> {
             Backups backups = backups(s);
             s.create("s", Map.of("roll", "hourly", "live_max_age", "1s"));
             for (int file = 0; file < 3; file++) {

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.ProducerHeaders;
@@ -406,7 +405,7 @@ class ReplicaScriptsTest {
     }
 
     @Test
-    void anUnsafeClusterNeedsNeitherTheTierNorTheFormat() throws Exception {
+    void anUnsafeClusterNeedsNoTier() throws Exception {
         play(CLUSTER, ONE_REPLICA + " cluster.unsafe_takeover=true", s -> {
             begin(s);
             s.world.failingRequestsPercent = 100;
@@ -414,8 +413,6 @@ class ReplicaScriptsTest {
             s.append("s", "two");
             s.assertWhole("s", "one", "two");
             assertEquals(Set.of(), copies(s));
-            assertTrue(s.objects("owner/needs").keySet().stream()
-                    .noneMatch(mark -> mark.endsWith("format-" + StoredFormat.TERMS)));
         });
     }
 

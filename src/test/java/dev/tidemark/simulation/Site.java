@@ -93,7 +93,6 @@ final class Site {
         this.work = work;
         world.watcher = this::watch;
         if (plan.inCluster() && !plan.isNewCluster()) {
-            world.allowsTerms = false;
             String redis = RedisAddress.parse("redis://127.0.0.1:1") + " (prefix tidemark)";
             world.folders
                     .get("")

@@ -46,7 +46,7 @@ class SpoiledCopiesTest {
         // With a file for each day, a script can spoil one among several.
         play(
                 hasTier ? SERVER_WITH_TIER : SERVER,
-                YOUNG + " erase_within=8s archive.file_bytes=none archive.young_bytes=" + youngBytes,
+                YOUNG + " erase_within=8s test.file_bytes=none archive.young_bytes=" + youngBytes,
                 script);
     }
 
@@ -354,7 +354,7 @@ class SpoiledCopiesTest {
     void aFolderThatIsSpoiledBeforeItsUploadIsMendedFromTheQueue(boolean hasBase, boolean isRemoved, int files)
             throws Exception {
         run(true, "1KiB", server -> {
-            server.settings.put("archive.file_bytes", files == 1 ? "4MiB" : "none");
+            server.settings.put("test.file_bytes", files == 1 ? "4MiB" : "none");
             List<String> events = new ArrayList<>();
             Consumer<String> add = event -> {
                 events.add(event);

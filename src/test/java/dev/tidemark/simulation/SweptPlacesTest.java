@@ -232,7 +232,7 @@ class SweptPlacesTest {
                 eraseBefore(s, ids.get(1));
             }
             s.kill();
-            assertFalse(s.objects("s/!needs-a-newer-version/format-10/").isEmpty());
+            assertFalse(s.objects("s/!needs-a-newer-version/format-12/").isEmpty());
             s.startFromTier();
             assertEquals(marked(way.equals("id") ? "_ b" : "b"), s.read("s").events());
         });

@@ -18,8 +18,6 @@ import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.shard.Shard;
-import dev.tidemark.simulation.machine.World;
-import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -293,12 +291,9 @@ class TermScriptsTest {
     }
 
     /** The successor's epoch is no higher than the one in Redis, so only the woken owner can tell the next one. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aWokenOwnerReportsASuccessorWhoseEpochsHaveBegunAnew(boolean hasCopies) throws Exception {
-        World world = Seeds.newWorld(Seed.value());
-        world.allowsTerms = hasCopies;
-        play(world, CLUSTER, FOLDERS, s -> {
+    @Test
+    void aWokenOwnerReportsASuccessorWhoseEpochsHaveBegunAnew() throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
             s.killAndStart();
             begin(s);
             Owner old = pauseOwner(s);

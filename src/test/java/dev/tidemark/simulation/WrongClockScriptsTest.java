@@ -202,7 +202,7 @@ class WrongClockScriptsTest {
     @Test
     void filesAndSegmentsWaitToo() throws Exception {
         try (LogLines log = new LogLines()) {
-            play(SERVER_WITH_TIER, FOLDERS + NO_LIMIT + " archive.file_bytes=none tier.max_lag=1s", s -> {
+            play(SERVER_WITH_TIER, FOLDERS + NO_LIMIT + " test.file_bytes=none tier.max_lag=1s", s -> {
                 s.create("s", Map.of("archive_max_age", "30d", "live_max_age", "1s"));
                 for (String event : List.of("one", "two", "three")) {
                     s.world.time.stepClock(DAY_MS);

@@ -1,7 +1,15 @@
 package dev.tidemark.support;
 
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveFiles;
+import dev.tidemark.archive.ArchiveRebuild;
+import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.Trees;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +34,33 @@ public final class RollFileBytes {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Rewrites the archives of a stopped server with an excerpt for each event, as slow streams and old data have them. */
+    public static void unpack(Path data) throws IOException {
+        Path root = data.resolve("archive");
+        Path scratch = data.resolve("unpacked");
+        for (StreamRecord record : new StreamRecords(root).listReadOnly().streams()) {
+            new StreamRecords(scratch).create(record);
+            try (Archive packed = new Archive(root, Limits.DEFAULT);
+                    Archive plain = new Archive(scratch, Limits.DEFAULT) {
+                        @Override
+                        public boolean writesBlocks() {
+                            return false;
+                        }
+                    };
+                    ArchiveRebuild rebuild = new ArchiveRebuild(plain, record, Position.ZERO, foldMs -> {})) {
+                packed.stream(record).open();
+                ArchiveCopy copy = packed.stream(record).copy(Position.ZERO);
+                for (ArchiveCopy.Part part = copy.next(1 << 20); part.count() > 0; part = copy.next(1 << 20)) {
+                    rebuild.take(part.excerpts());
+                }
+                rebuild.publish();
+            }
+            Disk.deleteTree(Archive.folderOf(root, record.id()));
+            Files.move(Archive.folderOf(scratch, record.id()), Archive.folderOf(root, record.id()));
+        }
+        Disk.deleteTree(scratch);
     }
 
     public static String name(Path file) {

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -115,7 +116,12 @@ public final class ServerProcess implements AutoCloseable {
     public static ServerProcess launchJar(String jar, Path data, Map<String, String> environment, String... words) {
         List<String> all = new ArrayList<>(List.of(words));
         all.addAll(List.of("--data", data.toString()));
-        return launch(List.of(), jar, data, environment, all);
+        Map<String, String> known = new HashMap<>(environment);
+        if (jar.equals(System.getProperty("tidemark.release.jar")) && known.containsKey("TIDEMARK_TEST_FILE_BYTES")) {
+            // The name of that variable in releases up to 0.7.0.
+            known.put("TIDEMARK_ARCHIVE_FILE_BYTES", known.remove("TIDEMARK_TEST_FILE_BYTES"));
+        }
+        return launch(List.of(), jar, data, known, all);
     }
 
     private static ServerProcess launch(

@@ -326,7 +326,7 @@ class ClusterInitTest {
                 StreamObjects.of(adopted).record(1, 0),
                 RecordText.file(new StreamRecord(adopted, Map.of(), 1, false)));
         assertRefused("delete these first: theirs", this::init);
-        FormatMark.write(source, 99, dir.resolve("text"));
+        FormatMark.write(source, "", 99, dir.resolve("text"));
         assertRefused("format 99", this::init);
         assertEquals(Map.of(), target.objects);
     }

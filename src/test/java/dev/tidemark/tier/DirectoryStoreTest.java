@@ -68,7 +68,7 @@ class DirectoryStoreTest extends ObjectStoreContract {
         Callable<Integer> node = () -> {
             together.await();
             Path scratch = shared.resolve("scratch-" + Thread.currentThread().getName());
-            FormatMark.write(new DirectoryStore(shared.resolve("a/b/c/d/e/f")), 2, scratch);
+            FormatMark.write(new DirectoryStore(shared.resolve("a/b/c/d/e/f")), "", 2, scratch);
             return FormatMark.of(new DirectoryStore(shared.resolve("a/b/c/d/e/f")));
         };
         ExecutorService nodes = Executors.newFixedThreadPool(2);

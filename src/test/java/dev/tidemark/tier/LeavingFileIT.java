@@ -16,7 +16,6 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Producer;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -41,8 +40,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The oldest file of an archive leaves the disk at each point of an upload, a backup or a read. The simulation runs those in one step. */
 class LeavingFileIT {
@@ -162,15 +159,14 @@ class LeavingFileIT {
         }
 
         /** Backs up as the command does, and returns the holes that this names. */
-        List<String> backUp(ObjectStore into, ArchiveReader from, int format) throws IOException {
+        List<String> backUp(ObjectStore into, ArchiveReader from) throws IOException {
             Backup backup = Backup.open(into, hole -> {});
             backup.record(real.id(), real.copy(Position.ZERO).record());
             World world = new World();
             while (backup.through(real.id()).isBefore(real.watermark())) {
                 StreamCopy copy = world.reads(from)
                         .copy(world.id.name(), backup.through(real.id()))
-                        .result()
-                        .inFormat(format);
+                        .result();
                 byte[] segment = joined(() -> copy.next().result());
                 assertTrue(backup.add(real.id(), new ByteArrayInputStream(segment), () -> {}) > 0);
             }
@@ -236,14 +232,13 @@ class LeavingFileIT {
         });
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, StoredFormat.BLOCKS})
+    @Test
     @Nightly
-    void aBackupGetsTheRestFromTheTier(int format) throws IOException {
+    void aBackupGetsTheRestFromTheTier() throws IOException {
         atEachPoint(scene -> {
             scene.roll();
             MemoryStore backup = new MemoryStore();
-            scene.leaveDuring(same -> assertEquals(List.of(), same.backUp(backup, same.tiered, format)));
+            scene.leaveDuring(same -> assertEquals(List.of(), same.backUp(backup, same.tiered)));
             assertEquals(scene.all, ArchiveContract.forwards(scene.restored(backup), 100));
         });
     }
@@ -254,7 +249,7 @@ class LeavingFileIT {
             scene.foldOn(1);
             MemoryStore backup = new MemoryStore();
             List<String> holes = new ArrayList<>();
-            scene.leaveDuring(same -> holes.addAll(same.backUp(backup, same.points.archive, StoredFormat.BLOCKS)));
+            scene.leaveDuring(same -> holes.addAll(same.backUp(backup, same.points.archive)));
             List<Long> lost = new ArrayList<>();
             new Restore(backup, one -> lost.add(one.lost())).run(scene.dir.resolve("restored"));
             assertEquals(lost.get(0) > 0 ? 1 : 0, holes.size());
@@ -269,7 +264,8 @@ class LeavingFileIT {
             List<Supplier<byte[]>> given = new ArrayList<>();
             scene.leaveDuring(same -> given.add(same.tiered.copiedBlankedSegment(Position.ZERO, erasure)));
             byte[] blanked = joined(scene.tiered.copiedBlankedSegment(Position.ZERO, erasure));
-            assertNotEquals(blanked.length, joined(scene.tiered.copiedPlainSegment(Position.ZERO)).length);
+            assertNotEquals(
+                    blanked.length, joined(scene.tiered.copiedBlankedSegment(Position.ZERO, Erasure.NONE)).length);
             if (given.get(0) != null) {
                 assertArrayEquals(blanked, joined(given.get(0)));
             }

@@ -117,7 +117,7 @@ class ReservationCopyTest {
         TERM.store(store, newest -> newest.next(TERM, 1, 0, 5, "p-0"), scratch);
         Term.removeCopies(store, TERM.store(store, newest -> newest.next(TERM, 2, 0, 9, "p-0"), scratch));
         assertEquals(3, store.list("owner/").size());
-        assertEquals(9, TERM.confirm(store).copy().highMs());
+        assertEquals(9, TERM.confirm(store).highMs());
 
         assertThrows(
                 IOException.class,

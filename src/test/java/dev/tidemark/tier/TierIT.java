@@ -20,6 +20,7 @@ import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.FakeClock;
@@ -646,7 +647,7 @@ class TierIT {
         ArchiveReader reads = later.over(again, again.id(), 1, () -> later.safe(again.id()));
         beat(later);
         assertThrows(ArchiveException.class, () -> reads.read(Position.ZERO, Position.MAX, 1, 1));
-        assertThrows(ArchiveException.class, () -> reads.copiedPlainSegment(Position.ZERO));
+        assertThrows(ArchiveException.class, () -> reads.copiedBlankedSegment(Position.ZERO, Erasure.NONE));
         assertEquals(whole.events(), reads.events());
         assertEquals(Position.ZERO, later.safe(again.id()), "nothing is trimmed before the tier was seen");
         store.failing = 0;
@@ -668,7 +669,7 @@ class TierIT {
         backup.record(id, archive.copy(Position.ZERO).record());
         long bytes = 1;
         while (bytes > 0) {
-            Supplier<byte[]> copied = archive.copiedPlainSegment(backup.through(id));
+            Supplier<byte[]> copied = archive.copiedBlankedSegment(backup.through(id), Erasure.NONE);
             Supplier<byte[]> pieces =
                     copied == null ? new SegmentPacker(archive.copy(backup.through(id)))::next : copied;
             ByteArrayOutputStream segment = new ByteArrayOutputStream();

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *   deleted        the streams that were deleted ({@link DeletedFile})
  *   last-run       after a restore: when the old server last ran ({@link RestoredLastRun})
  *   accepted-loss  after a restore: the operator wants no gap ({@link AcceptedLoss})
- *   new-data, long-files, needs-shared-queue   markers for two defaults, and for a queue that must not be missing
+ *   needs-shared-queue   a marker for a queue that must not be missing
  *   archive/       the archives of the streams
  *   records/       second copies of the records that have erasures or changed settings
  *   redis/         the files of a Redis that the server runs itself
@@ -66,7 +66,6 @@ public final class DataDirectory implements AutoCloseable {
     private final FileChannel lockFile;
     private final String id;
     private final ReservationFile reservation;
-    private volatile int format;
 
     /** Signals that the directory can't be used; the message says which and why. */
     public static final class Refused extends RuntimeException {
@@ -89,12 +88,11 @@ public final class DataDirectory implements AutoCloseable {
         this.path = path;
         this.lockFile = lockFile;
         this.id = id.id();
-        format = id.format();
         this.reservation = new ReservationFile(path.resolve(RESERVATION));
     }
 
     /**
-     * Makes the directory if it is missing, and takes its lock without waiting.
+     * Makes the directory if it is missing, takes its lock without waiting, and marks it with today's stored format.
      *
      * @throws Refused if the directory is in use or can't be written
      */
@@ -118,8 +116,8 @@ public final class DataDirectory implements AutoCloseable {
             PrivateFiles.tighten(path, List.of(LOCK, ID, RESERVATION, ARCHIVE, REDIS));
             tryArchive(path);
             removeUnfinished(path);
-            IdFile id = id(path);
-            settleFill(path);
+            IdFile id = IdFile.marked(path.resolve(ID));
+            new ArchiveFill(path.resolve(ARCHIVE)).settle();
             data = new DataDirectory(path, lockFile, id);
             return data;
         } catch (IOException e) {
@@ -150,19 +148,6 @@ public final class DataDirectory implements AutoCloseable {
             if (String.valueOf(file.getFileName()).matches(UPLOAD + "\\d+\\.part")) {
                 Files.deleteIfExists(file);
             }
-        }
-    }
-
-    /** Undoes or completes an {@link ArchiveFill}, and then admits older releases again. */
-    private static void settleFill(Path path) throws IOException {
-        new ArchiveFill(path.resolve(ARCHIVE)).settle();
-        markFilling(path, false);
-    }
-
-    private static void markFilling(Path path, boolean isFilling) throws IOException {
-        IdFile present = id(path);
-        if (present.isFilling() != isFilling) {
-            new IdFile(present.id(), present.format(), isFilling).write(path.resolve(ID));
         }
     }
 
@@ -315,36 +300,6 @@ public final class DataDirectory implements AutoCloseable {
         lockFile.force(true);
     }
 
-    /** Reads the id, or gives a new directory one. Refuses a newer format. */
-    private static IdFile id(Path path) throws IOException {
-        IdFile found = IdFile.read(path.resolve(ID));
-        if (found == null) {
-            found = IdFile.random();
-            found.write(path.resolve(ID));
-        }
-        return found;
-    }
-
-    /**
-     * Raises the directory's {@link dev.tidemark.event.StoredFormat}, so that servers which can't read that format
-     * refuse to start. Must return before anything is written in that format.
-     */
-    public synchronized void mark(int format) throws IOException {
-        IdFile present = IdFile.read(path.resolve(ID));
-        if (present == null || present.format() < format) {
-            new IdFile(id, format, present != null && present.isFilling()).write(path.resolve(ID));
-            this.format = format;
-            LOG.info(
-                    "the data directory has format {} from now on; versions that don't know it refuse to start here",
-                    format);
-        }
-    }
-
-    /** The format that the directory is marked with. No I/O. */
-    public int format() {
-        return format;
-    }
-
     /** The real path of the directory. */
     public Path path() {
         return path;
@@ -402,11 +357,10 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Fills the empty archive folder of a new data directory. A failure or a kill leaves all archives or none. */
     public void fillArchive(Archives archives) throws IOException {
-        markFilling(path, true);
         try {
             new ArchiveFill(archive()).write(archives);
         } finally {
-            settleFill(path);
+            new ArchiveFill(archive()).settle();
         }
     }
 

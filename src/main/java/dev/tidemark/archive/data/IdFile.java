@@ -12,28 +12,37 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code id} of a data directory: its random name, and its {@link StoredFormat} unless that is 1.
+ * The file {@code id} of a data directory: its random name, and its {@link StoredFormat}. Format 1 has no second line.
  *
  * <pre>
  *   6f1c0d5e9a7b4c3d8e2f1a0b9c8d7e6f
- *   format 2
+ *   format 12
  * </pre>
  *
  * The format stands here because every release reads this file first, and refuses a text that it doesn't know. Calls block.
- *
- * @param isFilling true during an {@link ArchiveFill}. The text then begins with a line that releases up to 0.5.0
- *     refuse, because they would serve the unfinished archive
  */
-record IdFile(String id, int format, boolean isFilling) {
+record IdFile(String id, int format) {
+    /** Releases 0.6.0 and 0.7.0 begin the text with this line during an {@link ArchiveFill}. */
     private static final String FILLING = "unfinished restore\n";
+
     private static final int ID_BYTES = 16;
     private static final Pattern TEXT =
             Pattern.compile("([0-9a-f]{" + 2 * ID_BYTES + "})(?:\\s+format (\\d{1,9})(?:\\s.*)?)?", Pattern.DOTALL);
 
-    static IdFile random() {
+    /** Reads the file, or makes one with a random id, and stores today's format in it. Refuses a newer format. */
+    static IdFile marked(Path file) throws IOException {
+        IdFile found = read(file);
+        IdFile marked = new IdFile(found == null ? randomId() : found.id, StoredFormat.newest());
+        if (!marked.equals(found)) {
+            Disk.replace(file, marked.id + "\nformat " + marked.format + "\n", true);
+        }
+        return marked;
+    }
+
+    private static String randomId() {
         byte[] bytes = new byte[ID_BYTES];
         new SecureRandom().nextBytes(bytes);
-        return new IdFile(HexFormat.of().formatHex(bytes), 1, false);
+        return HexFormat.of().formatHex(bytes);
     }
 
     /**
@@ -48,8 +57,7 @@ record IdFile(String id, int format, boolean isFilling) {
         } catch (NoSuchFileException e) {
             return null;
         }
-        boolean isFilling = content.startsWith(FILLING);
-        Matcher text = TEXT.matcher(content.substring(isFilling ? FILLING.length() : 0));
+        Matcher text = TEXT.matcher(content.substring(content.startsWith(FILLING) ? FILLING.length() : 0));
         if (!text.matches()) {
             throw new IOException(file + " doesn't hold an id; it was changed from outside");
         }
@@ -57,11 +65,6 @@ record IdFile(String id, int format, boolean isFilling) {
         if (format > StoredFormat.newest()) {
             throw new IOException(StoredFormat.refusal("it", format));
         }
-        return new IdFile(text.group(1), format, isFilling);
-    }
-
-    void write(Path file) throws IOException {
-        Disk.replace(
-                file, (isFilling ? FILLING : "") + id + "\n" + (format == 1 ? "" : "format " + format + "\n"), true);
+        return new IdFile(text.group(1), format);
     }
 }

@@ -3,7 +3,7 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
-import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.LongFile;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>Enter.</b> A direct stream becomes young. It gets a row whose base is the folder's end.
  * </ul>
  *
- * <p>Move and raise need stored format 8, in which each fold is an entry of its own ({@link SharedQueue#writesPieces}).
+ * <p>Move and raise happen only while the queue {@linkplain SharedQueue#writesPieces writes pieces}.
  * They also need a <i>plain</i> stream: its events arrive in their final order, and it is neither adopted nor a member
  * ({@link QueueHost#isPlain}). Any other stream leaves instead. A summary is <i>certain</i> unless events after its
  * last one may be lost ({@link Summary#isCertain}).
@@ -416,7 +416,7 @@ public final class Moves {
         boolean hasOlderFile = folder.bytes() > folder.newestFileBytes();
         Position earliest = queue.host().earliest(id, folder);
         Base base = summary.base();
-        LongFiles.Extent longFile = hasOlderFile ? folder.oldestLongFile() : null;
+        LongFile longFile = hasOlderFile ? folder.oldestLongFile() : null;
         // The three values are:
         // - the folder's bytes on disk;
         // - the stream's oldest event, including the tier. If that is unknown now (zero), the old base's value stays;

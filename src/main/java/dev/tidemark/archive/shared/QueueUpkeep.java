@@ -103,7 +103,7 @@ public final class QueueUpkeep {
         // rows.removedMs is the time of the first removal since the last compaction began, and the next one is timed
         // from there. If it is set, nothing more is needed. Otherwise write an entry of the kind GONE ("removed") that
         // belongs to no stream. Applying that entry sets removedMs, now and also after a restart.
-        if (queue.hasPieces() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
+        if (queue.exists() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
             var unused = queue.writer()
                     .writeLater(Change.of(EntryHeader.of(EntryHeader.Kind.MARK).gone(queue.wallMs())));
         }

@@ -12,7 +12,6 @@ import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -40,13 +39,13 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The queue exists. It is loaded, and checked for missing files.
  *   <li>There is none, and {@code archive.young_bytes} is a size. The queue is created now.
- *   <li>There is none, and the option is {@code auto}. Nothing is written yet. {@link #beginPieces} creates this
+ *   <li>There is none, and the option is {@code auto}. Nothing is written yet. {@link #create} creates this
  *       <i>automatic</i> queue later, once the shard has many streams.
  *   <li>There is none, and none is wanted. The shard gets a placeholder.
  * </ul>
  *
  * <p>As {@link Folders}, this class also creates, extends and removes the folders of the young streams themselves. All
- * calls block. Format 8 is the version of the stored data in which folds write pieces.
+ * calls block.
  */
 public final class SharedFiles implements Folders {
     /**
@@ -54,9 +53,6 @@ public final class SharedFiles implements Folders {
      * because the archive may lie on another disk.
      */
     static final String NEEDED = "needs-shared-queue";
-
-    /** Name of the marker file which says that a data directory was created by a release that knows format 8. */
-    public static final String NEW_DATA = "new-data";
 
     /**
      * Name of the marker file that records a loss of the queue's events. It is named like a damaged roll file that was
@@ -93,9 +89,9 @@ public final class SharedFiles implements Folders {
      * @param ofNew the generation of a queue that is made now
      * @throws IllegalStateException if the directory had a queue, and that isn't there
      */
-    public Opened open(Collection<StreamRecord> found, Generation ofNew, QueueOptions wanted, Executor worker)
+    public Opened open(Collection<StreamRecord> found, Generation ofNew, QueueOptions options, Executor worker)
             throws IOException {
-        return open(found, ofNew, wanted, worker, queue -> Optional.empty());
+        return open(found, ofNew, options, worker, queue -> Optional.empty());
     }
 
     /**
@@ -106,7 +102,7 @@ public final class SharedFiles implements Folders {
     public Opened open(
             Collection<StreamRecord> found,
             Generation ofNew,
-            QueueOptions wanted,
+            QueueOptions options,
             Executor worker,
             Function<StreamId, Optional<QueueCopy>> copies)
             throws IOException {
@@ -118,13 +114,10 @@ public final class SharedFiles implements Folders {
                     + " is missing or damaged. Put it back. If nobody needs these streams any more, remove "
                     + needed);
         }
-        boolean hasPieces = there != null && there.storedFormat() >= StoredFormat.PIECES;
-        // archive.young_bytes defaults to auto only in a new directory, or in one that uses format 8 already.
-        QueueOptions options = hasPieces || Files.exists(data.path().resolve(NEW_DATA)) ? wanted.forNewData() : wanted;
         if (there == null && options.bytesMax() == 0) {
             return new Opened(SharedQueue.none(this, options), List.of());
         }
-        StreamRecord entries = there == null ? draft(StreamName.SHARED_QUEUE, ofNew) : there;
+        StreamRecord entries = (there == null ? draft(StreamName.SHARED_QUEUE, ofNew) : there).withPieces();
         Generation generation = entries.id().generation();
         StreamRecord oldIndex = named(found, StreamName.SHARED_INDEX);
         // An index of another generation belongs to an earlier queue. Drop it; the index is rebuilt from the entries.
@@ -136,15 +129,14 @@ public final class SharedFiles implements Folders {
         SharedQueue queue = SharedQueue.over(
                 generation, archives.stream(entries), archives.stream(index), this, options, worker, archives::wallMs);
         copies.apply(entries.id()).ifPresent(queue.inTier()::setCopy);
-        // An automatic queue is created only once the shard has many streams; see beginPieces(). Until then, nothing is
+        // An automatic queue is created only once the shard has many streams; see create(). Until then, nothing is
         // written, and the queue accepts no stream.
         if (there == null && options.isAuto()) {
             queue.catalog().sortNames();
             return new Opened(queue, List.of(entries, index));
         }
-        // Raise the directory's format before writing, so that a release without shared queues refuses to start.
-        data.mark(entries.storedFormat());
-        if (there == null) {
+        // This also upgrades the record of an old queue without pieces.
+        if (!entries.equals(there)) {
             records.create(entries);
         }
         if (oldIndex == null) {
@@ -153,10 +145,6 @@ public final class SharedFiles implements Folders {
         boolean wasNeeded = Files.exists(needed);
         load(queue, entries, index);
         checkAbsentFiles(queue, entries, index, wasNeeded);
-        queue.admit(true);
-        if (hasPieces) {
-            queue.beginPieces();
-        }
         return new Opened(queue, List.of(entries, index));
     }
 
@@ -205,31 +193,17 @@ public final class SharedFiles implements Folders {
     }
 
     /**
-     * Stores format 8 in the queue's record, and creates the queue if it doesn't exist. The tier's format marker is
-     * derived from that record.
+     * Creates an automatic queue.
      *
      * @param own see {@link Opened}
      */
-    public void beginPieces(SharedQueue queue, List<StreamRecord> own) {
+    public void create(SharedQueue queue, List<StreamRecord> own) {
         try {
-            data.mark(StoredFormat.PIECES);
-            records.create(own.get(0).withEventsFormat(StoredFormat.PIECES));
-            if (!queue.exists()) {
-                records.create(own.get(1));
-                load(queue, own.get(0), own.get(1));
-            }
+            own.forEach(records::create);
+            load(queue, own.get(0), own.get(1));
         } catch (IOException e) {
             throw Disk.failed("the shared queue can't be made", e);
         }
-    }
-
-    /**
-     * Marks a data directory that no earlier release has used, so that {@code archive.young_bytes} defaults to {@code
-     * auto} there.
-     */
-    public static void markNew(DataDirectory data) throws IOException {
-        Disk.replace(
-                data.path().resolve(NEW_DATA), "In this directory, archive.young_bytes is auto by default.\n", true);
     }
 
     /** Reads the queue of a directory that no server uses. */
@@ -307,7 +281,7 @@ public final class SharedFiles implements Folders {
 
     @Override
     public FileBounds bounds(StreamId stream) {
-        return archives.longFiles().of(stream);
+        return archives.fileBounds(stream);
     }
 
     @Override

@@ -25,17 +25,13 @@ import org.slf4j.LoggerFactory;
  * lie in its <i>folder</i>, a directory with roll files of its own. {@link YoungArchive} presents the folder and the
  * events in the queue as one archive.
  *
- * <p>A queue goes through these stages. {@link #over} creates the object; a shard without a queue has {@link #none}.
+ * <p>A fold adds a <i>piece</i> with its new events. After a loss, and in old queues, one <i>body</i> has all of a
+ * stream's recent events instead.
  *
- * <ol>
- *   <li>{@link #load} reads the entries, and builds the rows. From then on, the queue {@link #exists}.
- *   <li>{@link #admit} allows new streams to begin in the queue, once all nodes can read it.
- *   <li>{@link #beginPieces} changes from version 6 of the stored format to version 8. In format 6, each fold rewrites
- *       all of a stream's events as one body. In format 8, a fold adds only a piece, and a young stream may have a
- *       folder too. A queue may also stay in format 6.
- * </ol>
+ * <p>{@link #over} creates the object; a shard without a queue has {@link #none}. The queue {@link #exists} once {@link
+ * #load} has read the entries, and has built the rows.
  *
- * <p>This class tracks these stages, and hands out the streams' archives. Its helpers do the rest: {@link #catalog}
+ * <p>This class hands out the streams' archives. Its helpers do the rest: {@link #catalog}
  * looks streams up, {@link #changes} creates, changes and deletes them, {@link #moves} copies events to folders,
  * {@link #upkeep} compacts, and {@link #inTier} tracks the uploads. Any thread.
  */
@@ -66,10 +62,7 @@ public final class SharedQueue {
     private final QueueInTier inTier = new QueueInTier(this);
     private final QueueUpkeep upkeep;
     private volatile QueueHost host = QueueHost.NONE;
-    // One flag for each of the three stages in the class comment.
     private volatile boolean exists;
-    private volatile boolean isAdmitted;
-    private volatile boolean hasPieces;
 
     private SharedQueue(
             @Nullable SharedLog log, Folders folders, QueueOptions options, Executor worker, LongSupplier wallMs) {
@@ -90,7 +83,7 @@ public final class SharedQueue {
     }
 
     /**
-     * Creates a queue that is empty, and accepts no stream until it is loaded and admitted. Its archives needn't exist
+     * Creates a queue that is empty, and accepts no stream until it is loaded. Its archives needn't exist
      * yet.
      *
      * @param entries the archive for the entries, which rolls hourly
@@ -224,46 +217,18 @@ public final class SharedQueue {
 
     // ---- streams
 
-    /**
-     * Allows or forbids new streams in the queue.
-     *
-     * @param is false while a node may be running that doesn't know shared queues
-     */
-    public void admit(boolean is) {
-        isAdmitted = is;
-    }
-
-    public boolean isAdmitted() {
-        return isAdmitted;
-    }
-
-    /**
-     * Lets the queue write format 8. The caller has already stored the markers of that format, which keep older
-     * releases from reading the data.
-     */
-    public void beginPieces() {
-        hasPieces = true;
-    }
-
-    boolean hasPieces() {
-        return hasPieces;
-    }
-
     /** True if folds write pieces, and a stream stays young when its events are copied to its folder. */
     public boolean writesPieces() {
-        return hasPieces && bytesMax() > 0;
+        return exists && bytesMax() > 0;
     }
 
     /** True if a new stream begins here. Those with several stripes, members or a window begin with a folder. */
     public boolean takes(StreamRecord record, StreamSettings settings) {
-        // The last two conditions: a journal needs format 8. An adopted stream begins here only if the operator has set
-        // archive.young_bytes to a size, and not if the queue has begun automatically.
-        return bytesMax() > 0
-                && isAdmitted
+        // An adopted stream begins here only if the operator has set archive.young_bytes to a size.
+        return writesPieces()
                 && settings.arrivesInOrder()
                 && record.membership() == null
                 && !record.staysDirect()
-                && (!record.id().name().isJournal() || hasPieces)
                 && (!record.id().generation().isAdopted() || !options.isAuto());
     }
 

@@ -7,7 +7,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.ArchivedOrdinals;
-import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.LongFile;
 import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.StreamCheck;
 import dev.tidemark.archive.StripeCount;
@@ -303,8 +303,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
-    public LongFiles.@Nullable Extent oldestLongFile() {
-        return ofFolder(folder -> Optional.ofNullable(folder.oldestLongFile()), Optional.<LongFiles.Extent>empty())
+    public @Nullable LongFile oldestLongFile() {
+        return ofFolder(folder -> Optional.ofNullable(folder.oldestLongFile()), Optional.<LongFile>empty())
                 .orElse(null);
     }
 

@@ -134,9 +134,7 @@ public final class OpenFiles {
             OpenQueue current = queue;
             if (current == null) {
                 owner.verifyFolder();
-                if (archive.longFiles().mayExist()) {
-                    folder.repairHeaders(cycles);
-                }
+                folder.repairHeaders(cycles);
                 current = OpenQueue.open(folder, newestCycle(), archive.blockBytes(), spacing);
                 queue = current;
             }

@@ -123,11 +123,8 @@ final class SliceWriter {
                 : List.of(new Piece(slices, null));
         long bytes = pieces.stream().mapToLong(Piece::bytesMax).sum();
         // A slice of a later day usually begins a new file. But if it fits into the newest file, it is appended there,
-        // which makes that a long file. begin() first raises the data directory's format, so that releases without long
-        // files refuse the directory.
+        // which makes that a long file.
         if (cycle != appended.cycle && fitsIntoNewestFile(first, events, bytes)) {
-            throwIfFull(bytes, files.reserveBytes());
-            archive.longFiles().begin();
             cycle = appended.cycle;
         }
         prepare(cycle, first, events, bytes, files.reserveBytes());
@@ -152,7 +149,7 @@ final class SliceWriter {
         if (appended.cycle == RollFiles.NONE || appended.cycle != files.newestCycle()) {
             return false;
         }
-        FileBounds bounds = archive.longFiles().of(files.stream());
+        FileBounds bounds = archive.fileBounds(files.stream());
         // Long files must be allowed, and the slice must fit the file's limits of days, bytes and excerpts.
         return bounds.allowsLongFiles()
                 && first.ms() < bounds.spanEndMs(folder.files().startMs(appended.cycle))
@@ -336,7 +333,7 @@ final class SliceWriter {
         }
         // The argument asks for the finer index in a new file, which both blocks and long files need.
         files.reopenForWriting(
-                archive.writesBlocks() || archive.longFiles().of(files.stream()).allowsLongFiles());
+                archive.writesBlocks() || archive.fileBounds(files.stream()).allowsLongFiles());
         try (FileLease lease = files.lease()) {
             OpenQueue into = lease.queue();
             if (into.isReadOnly()) {

@@ -7,7 +7,7 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchivedOrdinals;
-import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.LongFile;
 import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.StripeCount;
@@ -209,17 +209,17 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public FileBounds fileBounds() {
-        return archive.longFiles().of(id);
+        return archive.fileBounds(id);
     }
 
     @Override
-    public LongFiles.@Nullable Extent oldestLongFile() {
-        if (!archive.longFiles().mayExist() || !folder.rule().allowsLongFiles()) {
+    public @Nullable LongFile oldestLongFile() {
+        if (!folder.rule().allowsLongFiles()) {
             return null;
         }
-        Function<ReaderLease, Optional<LongFiles.Extent>> oldest = lease -> Optional.ofNullable(lease.last(0))
+        Function<ReaderLease, Optional<LongFile>> oldest = lease -> Optional.ofNullable(lease.last(0))
                 .filter(last -> folder.rule().isLong(lease.cycle(0), last))
-                .map(last -> new LongFiles.Extent(folder.files().startMs(lease.cycle(0)), last));
+                .map(last -> new LongFile(folder.files().startMs(lease.cycle(0)), last));
         return readFew(Optional::empty, oldest).orElse(null);
     }
 
@@ -835,7 +835,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             // adoptEnd() reads the end's fingerprint and the files' sizes again. Two cases need that. In the newest
             // file, the offset of the last excerpt has changed. And a long file may have shrunk a lot, which the
             // archive's size must show. An older file can be long only if the day after its first has no file.
-            if (isNewest || (archive.longFiles().mayExist() && !files.has(copied.cycle + 1))) {
+            if (isNewest || !files.has(copied.cycle + 1)) {
                 adoptEnd(end);
             }
         });

@@ -80,7 +80,7 @@ public record InitMarker(
                 + "\n";
     }
 
-    public boolean isOfBackup() {
+    private boolean isOfBackup() {
         return claim.isEmpty();
     }
 

@@ -185,19 +185,9 @@ final class TierMirror {
         }
     }
 
-    /**
-     * Gives the target the source's stored format, which keeps out nodes that can't read the copy. Each shard's folder
-     * gets a marker, and then the whole tier. So if the whole tier has its marker, an earlier run has written all of
-     * them.
-     */
+    /** Marks the target, which keeps out nodes that can't read the copy. */
     void markFormat() throws IOException {
-        int format = FormatMark.of(source);
-        if (format > FormatMark.of(target)) {
-            for (int shard = 0; shard < options.shards(); shard++) {
-                FormatMark.write(target, folder(shard), format, file());
-            }
-            FormatMark.write(target, format, file());
-        }
+        FormatMark.markCluster(target, options.shards(), file());
     }
 
     /** Lists the target's objects with a prefix, without the markers of stored formats. */

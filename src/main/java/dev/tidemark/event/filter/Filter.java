@@ -11,12 +11,10 @@ public final class Filter {
     final PathTree paths;
 
     private final String text;
-    private final boolean usesHasText;
     private final boolean usesHeaders;
 
-    Filter(String text, Condition condition, PathTree paths, boolean usesHasText, boolean usesHeaders) {
+    Filter(String text, Condition condition, PathTree paths, boolean usesHeaders) {
         this.usesHeaders = usesHeaders;
-        this.usesHasText = usesHasText;
         this.text = text;
         this.condition = condition;
         this.paths = paths;
@@ -35,11 +33,6 @@ public final class Filter {
     /** The filter as it was written. */
     public String text() {
         return text;
-    }
-
-    /** True if the filter has a function that servers of format 6 can't parse. */
-    public boolean usesHasText() {
-        return usesHasText;
     }
 
     /** True if the filter has {@code header()}. */

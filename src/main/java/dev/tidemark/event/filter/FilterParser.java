@@ -36,7 +36,6 @@ public final class FilterParser {
 
     private int conditions;
     private int depth;
-    private boolean usesHasText;
     private boolean usesHeaders;
     /** The refusal of the first comparison that no header can pass; null if there is none. */
     private @Nullable Problem mistake;
@@ -96,7 +95,7 @@ public final class FilterParser {
             throw text.peek() == ')' ? text.wrong("the bracket closes nothing", "(@.a || @.b) && @.c") : unexpected();
         }
         root.numberFrom(0);
-        return new Filter(source, condition, root, usesHasText, usesHeaders);
+        return new Filter(source, condition, root, usesHeaders);
     }
 
     private void checkCharacters() {
@@ -345,7 +344,6 @@ public final class FilterParser {
         if (searched == null || !text.takes(",") || !(text.sees("\"") || text.sees("'"))) {
             throw text.wrong(name + " takes a path, a comma, and a string", name + "(@, \"timeout\")");
         }
-        usesHasText = true;
         LooseSearch search = new LooseSearch(Value.ofText(text.string()), name.equals("has_text_any_case"));
         if (searched.operand instanceof HeaderOperand header) {
             return payload -> payload.hasText(header, search);

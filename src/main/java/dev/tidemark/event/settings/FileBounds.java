@@ -14,10 +14,10 @@ import dev.tidemark.event.id.StreamId;
 public record FileBounds(long bytes, long days) {
     public static final long DAY_MS = 86_400_000;
 
-    /** Greatest value of {@code archive.file_bytes}. */
+    /** Greatest size of a long file in stored data. */
     public static final int BYTES_MAX = 16 << 20;
 
-    /** The default of {@code archive.file_bytes} for new data. */
+    /** The size up to which a file takes later days. */
     public static final long DEFAULT_BYTES = 4 << 20;
 
     /** Each day gets its own file. */
@@ -30,7 +30,7 @@ public record FileBounds(long bytes, long days) {
      * The bounds of a stream. Ids of adopted streams needn't be times. Members of a spread stream keep daily files, because their head
      * compares their files by age.
      *
-     * @param fileBytes {@code archive.file_bytes}; 0 for none
+     * @param fileBytes see {@link #DEFAULT_BYTES}; 0 for daily files
      */
     public static FileBounds of(long fileBytes, StreamId stream, StreamSettings settings) {
         long days = Math.min(settings.archiveMaxAgeMs(), settings.eventMaxAgeMs()) / 10 / DAY_MS;

@@ -1,6 +1,5 @@
 package dev.tidemark.group.delivery;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -192,16 +191,6 @@ final class Group {
                 List.of(tracked.id),
                 keys == null ? List.of() : List.of(tracked.key),
                 dueMs == 0 ? List.of() : List.of(dueMs));
-    }
-
-    /**
-     * The oldest {@link StoredFormat} whose servers understand this state. A postponed event needs a newer format than
-     * the settings may, because it has a due time.
-     */
-    int storedFormat() {
-        return Stream.concat(pending.values().stream(), dead.values().stream()).anyMatch(tracked -> tracked.dueMs != 0)
-                ? Math.max(StoredFormat.WAITING_JOBS, settings.storedFormat())
-                : settings.storedFormat();
     }
 
     /** The postponed event for which an ordered group waits; null if there is none. */

@@ -550,12 +550,6 @@ final class PendingActions {
         return group.held.stream().filter(tracked -> tracked.id.isAfter(first)).toList();
     }
 
-    /** True if {@link #settle} would postpone at least one event for this request. */
-    boolean postpones(Settle settle) {
-        return settle.verb() == Settle.Verb.POSTPONE
-                && Objects.requireNonNull(settle.ids()).stream().anyMatch(id -> target(settle, id) != null);
-    }
-
     /** Records the reason of a failure, unless pending events have used up their memory. Returns the updated event. */
     private TrackedEvent failed(TrackedEvent tracked, String why) {
         if (!why.isEmpty()

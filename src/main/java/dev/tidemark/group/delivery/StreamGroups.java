@@ -1,6 +1,5 @@
 package dev.tidemark.group.delivery;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Position;
@@ -49,10 +48,6 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A call changes the state in memory at once, and responds when the journal has stored the change. The creation,
  * change, move or deletion of a group also waits until the journal is {@linkplain #archived archived}.
- *
- * <p>Some features write journal records that older servers can't read. Before the first such record, the journal is
- * <i>marked</i> with the number of a newer {@link StoredFormat}, so that older servers refuse the data. Marking is
- * asynchronous, so such a call checks the group again afterwards.
  */
 final class StreamGroups {
 
@@ -82,21 +77,11 @@ final class StreamGroups {
     /** Number of calls that haven't ended. */
     private final AtomicInteger underWay = new AtomicInteger();
 
-    /**
-     * The marking of the journal before the first postponement since the load; null until then. Later calls of
-     * {@link #settle} wait for it, so that they don't overtake that postponement.
-     */
-    private @Nullable Future<Void> marking;
-
     private record Parts(Group group, PendingActions actions, Takes takes, GroupReporter reporter) {}
 
     StreamGroups(JournaledGroups journaled, JournalLog log) {
         this.journaled = journaled;
         this.log = log;
-        // The journal is a stream, and its format is stored with that stream's settings. These may have been restored
-        // from an older copy than the journal's events, so mark the format again.
-        var unused = log.markFormat(
-                journaled.groups().stream().mapToInt(Group::storedFormat).max().orElse(1));
         for (Group group : journaled.groups()) {
             // A group warns of a mistyped path in order_key or due_at if it has seen no event with a value there.
             // Pending events with a key or due time show that the path is right, even if the next events lack it.
@@ -227,7 +212,7 @@ final class StreamGroups {
     /** Creates a group, or treats an existing one as {@code existing} says. */
     Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {
         if (journaled.find(id.name()) != null) {
-            return with(id, parts -> change(parts, settings, existing, parts.group.settings.storedFormat()))
+            return with(id, parts -> change(parts, settings, existing))
                     .compose(changed -> show(id))
                     .map(info -> new Groups.Put(info, false));
         }
@@ -240,9 +225,8 @@ final class StreamGroups {
         if (withHeader != null && journaled.source.settings().isCollection()) {
             throw Filter.headersOfCollection(withHeader);
         }
-        // Another call may create the group while the start is looked up and the journal is marked. Then start again.
+        // Another call may create the group while the start is looked up. Then start again.
         return Starts.find(journaled.source, start)
-                .compose(found -> log.markFormat(wanted.storedFormat()).map(found))
                 .compose(found -> journaled.find(id.name()) == null
                         ? create(id, wanted, found)
                         : put(id, start, settings, existing));
@@ -264,13 +248,8 @@ final class StreamGroups {
         return archived(show(id)).map(info -> new Groups.Put(info, true));
     }
 
-    /**
-     * Changes the settings of an existing group.
-     *
-     * @param marked the stored format with which the journal is known to be marked already
-     */
-    private Future<Void> change(
-            Parts parts, Map<String, @Nullable Object> changes, Groups.Existing existing, int marked) {
+    /** Changes the settings of an existing group. */
+    private Future<Void> change(Parts parts, Map<String, @Nullable Object> changes, Groups.Existing existing) {
         GroupSettings before = parts.group.settings;
         GroupSettings settings = before.with(changes);
         if (existing == Groups.Existing.KEEP || settings.equals(before)) {
@@ -286,12 +265,6 @@ final class StreamGroups {
         checkFixed(parts.group, KeyPath.SETTING, before.orderKey(), settings.orderKey());
         checkFixed(parts.group, "due_at", before.dueAt(), settings.dueAt());
         settings.checkWhole();
-        int format = settings.storedFormat();
-        // Mark the journal first. Then start again, because the settings may have changed meanwhile.
-        if (format > marked) {
-            return log.markFormat(format)
-                    .compose(done -> with(journaled.id(parts.group), now -> change(now, changes, existing, format)));
-        }
         parts.actions.change(new Change.Define(settings));
         if (settings.delayMs() != before.delayMs() || settings.paused() != before.paused()) {
             parts.takes.moved();
@@ -397,16 +370,7 @@ final class StreamGroups {
     }
 
     Future<Groups.Settled> settle(GroupId id, Settle settle) {
-        // The first postponement needs a newer stored format, with which the journal must be marked before. Such a call
-        // starts the marking below, and runs again after it. Calls that come meanwhile wait here.
-        if (marking != null && !marking.isComplete()) {
-            return marking.transform(ended -> settle(id, settle));
-        }
         return with(id, parts -> {
-            if ((marking == null || marking.failed()) && parts.actions.postpones(settle)) {
-                marking = log.markFormat(StoredFormat.WAITING_JOBS);
-                return marking.compose(marked -> settle(id, settle));
-            }
             // A consumer that leaves must not get its own released events back through a waiting take.
             if (settle.rest().leaves()) {
                 parts.takes.end(settle.consumer());

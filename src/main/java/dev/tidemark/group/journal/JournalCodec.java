@@ -35,14 +35,14 @@ import org.jspecify.annotations.Nullable;
  *
  *  position   ms-seq, as in Redis
  *  ids        runs with spaces between them: "1718000000123-4+2" stands for -4, -5 and -6
- *  failure    left out if it is empty and nothing follows. Servers of format 6 ignore it
+ *  failure    left out if it is empty and nothing follows
  *  keys       only with order_key (format 7): Base64 of 8 bytes for each id. Empty before times without keys
  *  times      only for events that were scheduled (format 10): their due times, written like keys
  * </pre>
  *
  * <p>Each array in {@code changes} is one {@link Change}. Three have another name there: {@code place} is
  * {@code SetPosition}, {@code know} is {@code SetKnownGaps}, and {@code hold} is {@code SetState}, for any state. The
- * formats are those of {@link dev.tidemark.event.StoredFormat}.
+ * formats are those in which the fields first appeared.
  */
 public final class JournalCodec {
 

@@ -234,11 +234,6 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     }
 
     @Override
-    public void interrupted(Problem problem, Cursor cursor) {
-        end(problem.detail(), FollowerPlaces.retryMs(1));
-    }
-
-    @Override
     public boolean writable() {
         if (memory.isNearlyFull()) {
             heldBack = true;

@@ -101,9 +101,7 @@ public final class AdminRoutes {
         @Override
         public Future<JsonObject> report(String url) {
             return send(url, HttpMethod.GET, STATUS)
-                    .map(response -> response.status == 404
-                            ? new JsonObject()
-                            : response.of(200).toJsonObject());
+                    .map(response -> response.of(200).toJsonObject());
         }
 
         @Override

@@ -261,15 +261,6 @@ final class ForwardedRequest {
             forwardLater();
             return;
         }
-        if (exchange.target.isDurable()
-                && reply.statusCode() == 404
-                && reply.getHeader(ForwardedHeaders.OWNER) == null) {
-            refuse(Problem.unavailable(
-                    Problem.Stored.NO,
-                    "the node with shard " + route.shard()
-                            + " is too old for the Durable Streams protocol; nothing was stored"));
-            return;
-        }
         releaseBody();
         String length = reply.getHeader(HttpHeaders.CONTENT_LENGTH);
         boolean empty = exchange.isHead() || reply.statusCode() == 204;

@@ -155,7 +155,7 @@ public final class RequestForwarder {
     private boolean isRelayed(Exchange exchange, int shard) {
         return ForwardedRequest.follows(exchange)
                 && MemberRoutes.namedIn(exchange.target.query()).isEmpty()
-                && (shards.isHere(shard) || (!options.forNodes() && shards.takesCalls(shard)));
+                && (shards.isHere(shard) || !options.forNodes());
     }
 
     /** Returns the stream that a request is about; null for other requests and for bad ones, which any node can handle. */

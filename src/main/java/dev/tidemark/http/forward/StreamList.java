@@ -16,7 +16,6 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** A page of the list of streams or of their groups, put together from the pages of all nodes. Names the shards that no node has responded for. */
 final class StreamList {
@@ -27,9 +26,6 @@ final class StreamList {
     private static final String GROUPS = "/v1/groups";
 
     private static final long RESPONSE_MS = 2_000;
-
-    /** Time after which a {@link FlatListWalk} sends no more requests. */
-    private static final long WALK_NS = 1_000_000_000;
 
     /** Time for which all nodes are asked again if a shard is missing, because the shard may be moving to another node. */
     private static final long MOVE_NS = 1_000_000_000;
@@ -42,17 +38,15 @@ final class StreamList {
     private final int limit;
     private final long beganNs;
 
-    /** Null for a list of groups. */
-    private final @Nullable ListQuery ofStreams;
-
     /** @throws Problem if every node would refuse the request */
     StreamList(Exchange exchange, ShardMap shards, NodeConnections nodes) {
         this.exchange = exchange;
         this.shards = shards;
         this.nodes = nodes;
         String query = exchange.target.query();
-        ofStreams = exchange.target.path().equals(STREAMS) ? ListQuery.of(query) : null;
-        limit = ofStreams == null ? AllGroups.Query.of(query).limit() : ofStreams.limit();
+        limit = exchange.target.path().equals(STREAMS)
+                ? ListQuery.of(query).limit()
+                : AllGroups.Query.of(query).limit();
         exchange.caller().requireKnown();
         beganNs = nodes.clock.monotonicNs();
     }
@@ -87,32 +81,14 @@ final class StreamList {
                         .toList()));
     }
 
-    /**
-     * Requests one node's page. The query is valid, so a node that refuses it is an older one. Such a node can't list groups, and its shards then count as
-     * missing.
-     */
+    /** Requests one node's page. */
     private Future<NodePage> ask(String url) {
-        return send(url, exchange.target.inAscii())
-                .compose(response ->
-                        response.statusCode() == 400 && ofStreams != null ? walk(url, ofStreams) : pageOf(response))
-                .timeout(RESPONSE_MS, TimeUnit.MILLISECONDS);
-    }
-
-    private Future<NodePage> walk(String url, ListQuery query) {
-        long fromNs = nodes.clock.monotonicNs();
-        return new FlatListWalk(
-                        query,
-                        uri -> send(url, uri).compose(StreamList::pageOf),
-                        () -> nodes.clock.monotonicNs() - fromNs < WALK_NS)
-                .page();
-    }
-
-    private Future<HttpClientResponse> send(String url, String uri) {
         return nodes.prepare(exchange, url, false)
                 .compose(question -> question.setMethod(HttpMethod.GET)
-                        .setURI(uri)
                         .idleTimeout(RESPONSE_MS)
-                        .send());
+                        .send())
+                .compose(StreamList::pageOf)
+                .timeout(RESPONSE_MS, TimeUnit.MILLISECONDS);
     }
 
     private static Future<NodePage> pageOf(HttpClientResponse response) {

@@ -1,6 +1,5 @@
 package dev.tidemark.livelog.redis;
 
-import dev.tidemark.block.BlockWriter;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
@@ -10,6 +9,7 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.NewEntries;
+import dev.tidemark.livelog.Packing;
 import dev.tidemark.livelog.PageCollector;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.StripeAppender.Displaced;
@@ -24,8 +24,9 @@ import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * A keeper's connection to Redis ({@link RedisLink}), on the keeper's event loop.
@@ -46,24 +47,21 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     /** A script with more entries would hold up Redis for about a second. */
     private static final int PLAIN_EVENTS_MAX = 100_000;
 
+    /** True once the advice to turn packs on was logged. A process logs it once, however many shards it has. */
+    private static final AtomicBoolean ADVISED = new AtomicBoolean();
+
     private final LiveLogKeys names;
     private final byte[] appendSha1;
 
-    private final BooleanSupplier mayPack;
-    private final @Nullable BooleanSupplier mayPackLong;
+    private final Packing packing;
     private final PackQueue packs;
     private final ArgumentText text = new ArgumentText();
 
-    /**
-     * @param appendSha1 name of the loaded script {@link Scripts#APPEND}
-     * @param mayPack asked for each batch that is large enough
-     * @param mayPackLong asked instead for a batch that is too long for an entry each; null if nothing is ever packed
-     */
-    RedisAppender(RedisLink link, byte[] appendSha1, BooleanSupplier mayPack, @Nullable BooleanSupplier mayPackLong) {
+    /** @param appendSha1 name of the loaded script {@link Scripts#APPEND} */
+    RedisAppender(RedisLink link, byte[] appendSha1, Packing packing) {
         super(link);
         this.appendSha1 = appendSha1;
-        this.mayPack = mayPack;
-        this.mayPackLong = mayPackLong;
+        this.packing = packing;
         this.names = link.keys();
         packs = new PackQueue(link);
     }
@@ -80,10 +78,23 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
 
     @Override
     public NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
-        BooleanSupplier allowed = mayPackLong != null && events.size() > PLAIN_EVENTS_MAX ? mayPackLong : mayPack;
-        return events.size() >= NewEntries.PACKED_MIN && allowed.getAsBoolean()
+        return events.size() >= NewEntries.PACKED_MIN && mayPack(events.size())
                 ? NewEntries.packed(stripe.index(), events, packedBefore, NewEntries.PACK_BYTES)
                 : new NewEntries(events, List.of(), packedBefore);
+    }
+
+    private boolean mayPack(int events) {
+        if (packing != Packing.IF_LONG) {
+            return packing == Packing.ALWAYS;
+        }
+        boolean isLong = events > PLAIN_EVENTS_MAX;
+        if (!isLong && !ADVISED.get() && ADVISED.compareAndSet(false, true)) {
+            LoggerFactory.getLogger(RedisAppender.class)
+                    .info(
+                            "batches take an entry for each event in this Redis, so that other programs can read them there. If none"
+                                    + " does, redis.pack: on makes batches several times as fast, and saves most of Redis's memory");
+        }
+        return isLong;
     }
 
     @Override
@@ -103,15 +114,10 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
                 request.arg(EntryCodec.packedName()).arg(Digits.of(packed));
             }
         } else if (Scripts.argumentCount(events, packed) > Scripts.ARGUMENTS_MAX) {
-            boolean isPackedLater = mayPackLong != null
-                    && events.size() > PLAIN_EVENTS_MAX
-                    && events.stream()
-                            .allMatch(event -> BlockWriter.takes(event.payload().length, event.type(), event.extras()));
             return VertxContexts.failed(
                     link.context(),
                     new LiveLogException(
-                            isPackedLater ? Kind.NOT_NOW : Kind.REFUSED,
-                            "Redis takes no batch of " + events.size() + " events with so many fields"));
+                            Kind.REFUSED, "Redis takes no batch of " + events.size() + " events with so many fields"));
         } else {
             request = Scripts.append(appendSha1, key(stripe), events, packed);
         }

@@ -10,6 +10,7 @@ import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogState;
+import dev.tidemark.livelog.Packing;
 import dev.tidemark.livelog.StoredEnds;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.entry.EntryCodec;
@@ -29,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -70,8 +70,7 @@ public final class RedisLiveLog implements LiveLog {
     /** The connection of {@link #connectAhead}, until it is used or closed. */
     private final AtomicReference<@Nullable RedisLink> ahead = new AtomicReference<>();
 
-    private volatile BooleanSupplier mayPack = () -> false;
-    private volatile @Nullable BooleanSupplier mayPackLong;
+    private volatile Packing packing = Packing.NEVER;
 
     private record Primary(RedisSettings settings, long seenNs) {}
 
@@ -134,13 +133,8 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     @Override
-    public void packWhen(BooleanSupplier allowed) {
-        mayPack = allowed;
-    }
-
-    @Override
-    public void packLongWhen(BooleanSupplier allowed) {
-        mayPackLong = allowed;
+    public void pack(Packing chosen) {
+        packing = chosen;
     }
 
     @Override
@@ -247,8 +241,7 @@ public final class RedisLiveLog implements LiveLog {
                 link -> RedisFitness.watch(link, settings)
                         .compose(fit -> link.send(Scripts.load(PackQueue.SCRIPT)))
                         .compose(loaded -> link.send(Scripts.load(Scripts.APPEND)))
-                        .map(sha1 ->
-                                new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1)), mayPack, mayPackLong)));
+                        .map(sha1 -> new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1)), packing)));
     }
 
     /** Makes a connection that may be used, because the prefix is ours. */

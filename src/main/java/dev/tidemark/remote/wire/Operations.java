@@ -35,8 +35,7 @@ public final class Operations {
         return byMethod.get(method);
     }
 
-    @Nullable
-    Operation named(String name) {
+    public @Nullable Operation named(String name) {
         return byName.get(name);
     }
 }

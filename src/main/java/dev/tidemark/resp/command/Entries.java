@@ -1,16 +1,12 @@
 package dev.tidemark.resp.command;
 
-import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.group.Claimed;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import io.vertx.core.Future;
-import java.util.List;
 import java.util.NavigableSet;
-import java.util.stream.Stream;
 
 /** Reads and counts the events that Redis clients see as entries. To them, a blank is a deleted entry. */
 public record Entries(Reads reads, Keyspace keyspace) {
@@ -42,22 +38,5 @@ public record Entries(Reads reads, Keyspace keyspace) {
                 .filter(id ->
                         seam.losses().stream().noneMatch(loss -> id.isAfter(loss.from()) && !id.isAfter(loss.to())))
                 .count();
-    }
-
-    /** Moves the blanks of a claim's result to its gone entries. A node of release 0.4.0 delivers blanks, whatever the claim asks for. */
-    public Claimed shown(Claimed claimed) {
-        if (claimed.events().stream().noneMatch(Entries::isBlank)) {
-            return claimed;
-        }
-        Stream<Position> blanks =
-                claimed.events().stream().filter(Entries::isBlank).map(Slice::first);
-        List<Slice> others =
-                claimed.events().stream().filter(event -> !isBlank(event)).toList();
-        return new Claimed(
-                others, Stream.concat(claimed.gone().stream(), blanks).sorted().toList(), claimed.next());
-    }
-
-    private static boolean isBlank(Slice event) {
-        return ScanWithoutBlanks.isBlank(event, event.from());
     }
 }

@@ -65,11 +65,6 @@ public record Configuration(
             throw new ConfigurationException(
                     "redis.replicas: Tidemark's own Redis has none; allowed is 0, or more with redis.url");
         }
-        if ("on".equals(values.get(ConfigurationKey.REDIS_PACK))
-                && Boolean.FALSE.equals(values.get(ConfigurationKey.ARCHIVE_BLOCKS))) {
-            throw new ConfigurationException(
-                    "redis.pack: on writes blocks, which archive.blocks: false forbids; allowed with that are auto and off");
-        }
         boolean usesTier = Boolean.TRUE.equals(values.get(ConfigurationKey.TIER_REQUIRED))
                 || !Objects.equals(values.get(ConfigurationKey.TIER_LOCAL_MAX_AGE), Long.MAX_VALUE);
         if (usesTier && "none".equals(values.get(ConfigurationKey.TIER_URL))) {

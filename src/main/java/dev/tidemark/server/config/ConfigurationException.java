@@ -1,7 +1,7 @@
 package dev.tidemark.server.config;
 
 /**
- * Thrown if the configuration can't be used. The message is one line for the person who wrote the configuration: the key, what is wrong and
+ * Thrown if the configuration can't be used. The message has a line for each fault, for the person who wrote the configuration: the key, what is wrong and
  * what is allowed. Carries no stack trace.
  */
 public final class ConfigurationException extends RuntimeException {

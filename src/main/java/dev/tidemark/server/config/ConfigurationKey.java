@@ -1,9 +1,10 @@
 package dev.tidemark.server.config;
 
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.edge.FilterLimit;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamRule;
+import dev.tidemark.event.settings.Units;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisTls;
 import dev.tidemark.tier.StoreUrl;
@@ -185,25 +186,13 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
                     "a rule such as { source: shop, match: \"run:*:events\" }, with something before the first *"),
             "");
 
-    /** True if events are archived in compressed blocks. */
-    public static final ConfigurationKey<Boolean> ARCHIVE_BLOCKS = key("archive.blocks", ValueForm.flag(), "true");
-
-    /** The values of {@link #ARCHIVE_YOUNG_BYTES} for {@code auto} and {@code default}. */
+    /** The value of {@link #ARCHIVE_YOUNG_BYTES} for {@code auto}. */
     static final long YOUNG_AUTO = 0;
-
-    public static final long YOUNG_DEFAULT = -1;
 
     public static final ConfigurationKey<Long> ARCHIVE_YOUNG_BYTES = key(
             "archive.young_bytes",
-            ValueForm.orWords(
-                    ValueForm.sizeOrNone("1KiB", "256KiB"), Map.of("auto", YOUNG_AUTO, "default", YOUNG_DEFAULT)),
-            "default");
-
-    /** Size up to which a roll file takes later days too. */
-    public static final ConfigurationKey<Long> ARCHIVE_FILE_BYTES = key(
-            "archive.file_bytes",
-            ValueForm.orWords(ValueForm.sizeOrNone("1KiB", "16MiB"), Map.of("default", LongFiles.DEFAULT)),
-            "default");
+            ValueForm.orWords(ValueForm.sizeOrNone("1KiB", "256KiB"), Map.of("auto", YOUNG_AUTO)),
+            "auto");
 
     /** Memory that all timelines together may take. */
     public static final ConfigurationKey<Long> MEMORY_MAX = key(
@@ -359,6 +348,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<BigDecimal> TEST_CLOCK_RATE = key("test.clock_rate", ValueForm.rate(), "1");
     /** For tests: a file that sets both while the server runs; {@code none} for no file. */
     public static final ConfigurationKey<Path> TEST_CLOCK_FILE = key("test.clock_file", ValueForm.path(), "none");
+    /** For tests: the size of long files, so that few events fill one; {@code none} for daily files. */
+    public static final ConfigurationKey<Long> TEST_FILE_BYTES =
+            key("test.file_bytes", ValueForm.sizeOrNone("1KiB", "16MiB"), Units.formatSize(FileBounds.DEFAULT_BYTES));
 
     static {
         for (Setting setting : Setting.common()) {
@@ -370,6 +362,11 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
                             ? key(name, text -> text.equals(BY_READERS) ? text : setting.read(text), BY_READERS)
                             : key(name, setting::read, written));
         }
+    }
+
+    /** True for a key that only its environment variable sets, and that users never need. */
+    public boolean isForTests() {
+        return name.startsWith("test.");
     }
 
     private static <T> ConfigurationKey<T> key(String name, ValueForm<T> form, String defaultText) {

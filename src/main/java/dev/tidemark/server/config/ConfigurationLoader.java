@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +16,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,16 +37,21 @@ public final class ConfigurationLoader {
     /** One more variable of such a service, with its value. The name alone may be that of a key, as for a service tidemark-http. */
     private static final Pattern SERVICE_LINK = Pattern.compile(".*_PORT=(tcp|udp|sctp)://.*");
 
+    /** Most faults that an error names. The file of another program may have thousands. */
+    private static final int FAULTS_MAX = 10;
+
     private final Map<String, ConfigurationKey<?>> keys = new LinkedHashMap<>();
     private final Map<String, Written> written = new TreeMap<>();
+
+    /** A message for each unknown key and each bad value, so that one start names all of them. */
+    private final Set<String> faults = new LinkedHashSet<>();
 
     /** One value as written, and its source. */
     private record Written(String text, String source) {}
 
     private ConfigurationLoader() {
-        for (ConfigurationKey<?> key : ConfigurationKey.all()) {
-            keys.put(key.name(), key);
-        }
+        // The keys for tests are added once the file is read.
+        ConfigurationKey.all().stream().filter(key -> !key.isForTests()).forEach(key -> keys.put(key.name(), key));
     }
 
     /**
@@ -75,7 +83,9 @@ public final class ConfigurationLoader {
         Map<String, String> own = new HashMap<>(environment);
         own.keySet()
                 .removeIf(variable -> !variable.startsWith(ConfigurationKey.ENVIRONMENT_PREFIX + "STREAMS_DEFAULTS_"));
-        return read(file, own).buildStreamDefaults();
+        ConfigurationLoader loader = read(file, own);
+        loader.throwFaults();
+        return loader.buildStreamDefaults();
     }
 
     private static ConfigurationLoader read(@Nullable Path file, Map<String, String> environment) {
@@ -83,6 +93,9 @@ public final class ConfigurationLoader {
         if (file != null) {
             ConfigurationFile.read(file).forEach((name, text) -> loader.write(name, text, "in " + file));
         }
+        ConfigurationKey.all().stream()
+                .filter(ConfigurationKey::isForTests)
+                .forEach(key -> loader.keys.put(key.name(), key));
         loader.writeEnvironment(environment);
         return loader;
     }
@@ -106,11 +119,11 @@ public final class ConfigurationLoader {
             } else if (name != null) {
                 writeVariable(variable, Objects.requireNonNull(keys.get(name)), text);
             } else if (variable.equals("TIDEMARK_PORT")) {
-                throw new ConfigurationException(variable + ": no key has this environment variable; the port is "
+                faults.add(variable + ": no key has this environment variable; the port is "
                         + ConfigurationKey.HTTP_PORT.environmentName());
             } else if (!NOT_OURS.matcher(variable).matches()) {
                 String example = ConfigurationKey.REDIS_FSYNC.environmentName();
-                throw new ConfigurationException(variable
+                faults.add(variable
                         + ": no key has this environment variable; allowed are the keys in capitals with _ for each dot,"
                         + " such as " + example);
             }
@@ -155,7 +168,8 @@ public final class ConfigurationLoader {
             }
             // Without a blank after its colon, a value is part of the key.
             String shown = Secrets.hidden(name).replaceFirst("(?s)([:=]).+", "$1…");
-            throw new ConfigurationException(shown + ": " + whatIsUnknown(name) + " (set " + source + ")");
+            faults.add(shown + ": " + whatIsUnknown(name) + " (set " + source + ")");
+            return;
         }
         written.put(name, new Written(text, source));
     }
@@ -195,8 +209,25 @@ public final class ConfigurationLoader {
 
     private Configuration build(Configuration.Start start) {
         Map<ConfigurationKey<?>, Object> values = new HashMap<>();
-        keys.values().forEach(key -> values.put(key, value(key)));
+        for (ConfigurationKey<?> key : keys.values()) {
+            try {
+                values.put(key, value(key));
+            } catch (ConfigurationException e) {
+                faults.add(String.valueOf(e.getMessage()));
+            }
+        }
+        throwFaults();
         return new Configuration(values, buildLimits(), buildStreamDefaults(), start);
+    }
+
+    private void throwFaults() {
+        if (!faults.isEmpty()) {
+            Stream<String> rest = faults.size() > FAULTS_MAX
+                    ? Stream.of("and " + (faults.size() - FAULTS_MAX) + " more")
+                    : Stream.empty();
+            throw new ConfigurationException(
+                    Stream.concat(faults.stream().limit(FAULTS_MAX), rest).collect(Collectors.joining("\n")));
+        }
     }
 
     private Limits buildLimits() {

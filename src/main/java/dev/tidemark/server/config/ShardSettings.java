@@ -1,21 +1,18 @@
 package dev.tidemark.server.config;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.cluster.Node;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.keeper.KeeperLimits;
 import dev.tidemark.livelog.LiveLogKeys;
+import dev.tidemark.livelog.Packing;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.remote.Shards;
-import dev.tidemark.shard.BlockSettings;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.state.ConfirmedRedis;
 import dev.tidemark.shard.state.LiveLogParts;
@@ -34,18 +31,15 @@ public final class ShardSettings {
     private static final long AUTO_YOUNG_BYTES = 64 << 10;
 
     private final Configuration configuration;
-    private final int beganWith;
     private final ConfirmedRedis confirmed;
 
     public ShardSettings(Configuration configuration) {
-        this(configuration, 1, new ConfirmedRedis(false));
+        this(configuration, new ConfirmedRedis(false));
     }
 
-    /** @param beganWith see {@link dev.tidemark.cluster.ClusterIdentity#beganWith}; a single server finds that in its data directory */
-    public ShardSettings(Configuration configuration, int beganWith, ConfirmedRedis confirmed) {
+    public ShardSettings(Configuration configuration, ConfirmedRedis confirmed) {
         this.configuration = configuration;
         this.confirmed = confirmed;
-        this.beganWith = beganWith;
     }
 
     /** The only shard of a single server. */
@@ -134,12 +128,9 @@ public final class ShardSettings {
                 configuration.limits(),
                 streams,
                 redis,
-                new BlockSettings(
-                        get(ConfigurationKey.ARCHIVE_BLOCKS),
-                        get(ConfigurationKey.REDIS_PACK),
-                        redis.address() == null),
+                Packing.of(get(ConfigurationKey.REDIS_PACK), redis.address() == null),
                 young(isOurs),
-                fileBytes(),
+                sizeOrZero(get(ConfigurationKey.TEST_FILE_BYTES)),
                 tier,
                 adoption,
                 keepers,
@@ -158,32 +149,16 @@ public final class ShardSettings {
                 get(ConfigurationKey.METRICS_STREAMS));
     }
 
-    /**
-     * The size of long files; 0 for none. They are off without blocks, because servers that don't know blocks don't
-     * know long files either.
-     */
-    private long fileBytes() {
-        long chosen = get(ConfigurationKey.ARCHIVE_FILE_BYTES);
-        if (chosen == Units.NONE || !get(ConfigurationKey.ARCHIVE_BLOCKS)) {
-            return 0;
-        }
-        return chosen == LongFiles.DEFAULT && beganWith >= StoredFormat.LONG_FILES ? FileBounds.DEFAULT_BYTES : chosen;
+    private static long sizeOrZero(long bytes) {
+        return bytes == Units.NONE ? 0 : bytes;
     }
 
-    /**
-     * The options of the shared queue. It is off without blocks, because servers that don't know blocks don't know the
-     * shared queue either.
-     */
     private QueueOptions young(Predicate<StreamName> isOurs) {
         long chosen = get(ConfigurationKey.ARCHIVE_YOUNG_BYTES);
-        QueueOptions.Choice choice = chosen == ConfigurationKey.YOUNG_AUTO
-                ? QueueOptions.Choice.AUTO
-                : chosen == ConfigurationKey.YOUNG_DEFAULT ? QueueOptions.Choice.DEFAULT : QueueOptions.Choice.SIZE;
-        long bytes = choice == QueueOptions.Choice.SIZE ? chosen : AUTO_YOUNG_BYTES;
+        boolean isAuto = chosen == ConfigurationKey.YOUNG_AUTO;
         return new QueueOptions(
-                bytes == Units.NONE || !get(ConfigurationKey.ARCHIVE_BLOCKS) ? 0 : bytes,
-                choice,
-                beganWith >= StoredFormat.PIECES,
+                isAuto ? AUTO_YOUNG_BYTES : sizeOrZero(chosen),
+                isAuto,
                 get(ConfigurationKey.ERASE_WITHIN),
                 SHARED_FILE_BYTES,
                 isOurs);

@@ -37,7 +37,6 @@ public final class HealthChecks implements Health {
     private final boolean clockIsATests;
     private final String bundledRedisSection;
     private final BooleanSupplier stopping;
-    private final boolean isQueueOffByDefault;
     private final @Nullable StoreUrl store;
     private final long startedMs;
     /** The last result of each check by name, which shows since when the check has its status. */
@@ -46,19 +45,14 @@ public final class HealthChecks implements Health {
     /**
      * @param processMetrics adds the metrics of the process; none on a node
      * @param accessWarnings about tokens, keys and certificates
-     * @param isOlderData true if the default of {@code archive.young_bytes} is none for this shard
      */
     public HealthChecks(
             ShardMetrics shard,
             Configuration configuration,
             Consumer<Scrape> processMetrics,
             Supplier<List<String>> accessWarnings,
-            boolean isOlderData,
             Clock clock,
             BooleanSupplier stopping) {
-        this.isQueueOffByDefault = isOlderData
-                && configuration.get(ConfigurationKey.ARCHIVE_BLOCKS)
-                && configuration.get(ConfigurationKey.ARCHIVE_YOUNG_BYTES) == ConfigurationKey.YOUNG_DEFAULT;
         this.shard = shard;
         String url = configuration.textOrNull(ConfigurationKey.TIER_URL);
         this.store = url == null ? null : StoreUrl.parse(url);
@@ -192,8 +186,7 @@ public final class HealthChecks implements Health {
             return warned(
                     "fold",
                     List.of(
-                            FoldAdvice.after(
-                                    shard.retention().warning(), shard.streams().count(), isQueueOffByDefault),
+                            shard.retention().warning(),
                             accounted
                                     ? ""
                                     : "events aren't accounted for: "

@@ -2,7 +2,6 @@ package dev.tidemark.shard.interim;
 
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -87,12 +86,6 @@ public final class EndTable implements YoungStreams {
     /** The streams that weren't idle. */
     public List<StreamRecord> awake() {
         return Collections.unmodifiableList(awake);
-    }
-
-    /** The newest format that must have begun, judging by these streams. Only young streams can be idle. */
-    int storedFormat() {
-        int ofAwake = awake.stream().mapToInt(StreamRecord::storedFormat).max().orElse(1);
-        return idle.isEmpty() ? ofAwake : Math.max(ofAwake, StoredFormat.SHARED_QUEUE);
     }
 
     /** A stream's end; null if it has none. */

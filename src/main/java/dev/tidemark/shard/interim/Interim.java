@@ -2,7 +2,6 @@ package dev.tidemark.shard.interim;
 
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.catalog.CatalogEntry;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StoredLoss;
@@ -50,15 +49,6 @@ public final class Interim implements ArchivedState, RecordStore {
         this.table = table;
         this.reader = reader;
         this.admin = admin;
-    }
-
-    /**
-     * Wraps the node's gate, which needs the tier to mark a stored format. The result lets those formats pass at once
-     * that the shard's streams use already.
-     */
-    public FormatGate gate(FormatGate ofNode) {
-        int begun = table.storedFormat();
-        return format -> format <= begun ? Future.succeededFuture() : ofNode.begin(format);
     }
 
     /** The archive for readers. */

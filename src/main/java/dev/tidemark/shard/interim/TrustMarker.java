@@ -26,8 +26,7 @@ import java.util.function.Supplier;
  * </ol>
  *
  * <p>The <i>note</i> has the owner's address, and the claim in the tier under which it serves. With these, the next
- * owner can check that this one is dead, and serve before it has a claim of its own. Older versions write no note, and
- * ignore it.
+ * owner can check that this one is dead, and serve before it has a claim of its own.
  */
 public final class TrustMarker {
 

@@ -2,7 +2,6 @@ package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.ReservationFile;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.LiveLog;
@@ -19,7 +18,6 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * The state of a cluster's shard, from a {@link TakeOver}. The next owner won't see this disk, so the id reservation is
@@ -29,20 +27,15 @@ import java.util.function.Supplier;
  * stored reservation, and does nothing if there is none. {@code mayCreate} allows one exception at a time: after a
  * start that found no reservation, and after the shard has registered its streams in an emptied Redis again.
  *
- * @param formats marks stored formats for the whole cluster, because each node may be the next owner
  * @param mayCreate true while this owner may write a reservation into a Redis that has none
  * @param copies numbers the reservations, and copies some to the tier, in case a failover loses them
- * @param beginCopies turns those copies on, unless they are on or aren't wanted; fails while the cluster can't mark
- *     their stored format
  * @param kind creates the storage: that of an ordinary owner, or of an interim one
  */
 record ClusterState(
         Vertx vertx,
         OpenedState opened,
-        FormatGate formats,
         AtomicBoolean mayCreate,
         ReservationCopies copies,
-        Supplier<Future<Void>> beginCopies,
         Function<Storage.Dependencies, Storage> kind)
         implements ShardState {
     @Override
@@ -61,7 +54,7 @@ record ClusterState(
         ReservationFile file = opened.data().reservation();
         return vertx.executeBlocking(() -> Map.entry(Objects.requireNonNull(file.read()), file.text()))
                 .compose(written -> {
-                    // Once copies are turned on, `copies` writes to both Redis and the tier. A write that may create
+                    // Unless take-overs are unsafe, `copies` writes to both Redis and the tier. A write that may create
                     // the reservation uses that permission up. If this write had no permission, compareAndSet() keeps
                     // one that was granted meanwhile.
                     boolean creates = mayCreate.get();
@@ -88,7 +81,6 @@ record ClusterState(
     @Override
     public void beginWork(BackgroundWork work, IdReservation ids, BooleanSupplier isCutOff) {
         copies.serve(ids, isCutOff);
-        work.repeatQuietly("the reservation of ids isn't copied to the tier yet", beginCopies);
     }
 
     @Override

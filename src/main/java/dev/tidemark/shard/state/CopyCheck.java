@@ -1,6 +1,5 @@
 package dev.tidemark.shard.state;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.shard.Machine;
@@ -82,17 +81,12 @@ final class CopyCheck {
             if (read.succeeded()) {
                 found = LastReservation.of(reserved.result(), run.result(), redisMs.result());
                 isConfirmed = confirmed.covers(run.result());
-                beginCopiesIf(found.additions().isCopied());
+                if (!isUnsafe) {
+                    copies.begin();
+                }
                 copies.follow(found);
             }
         });
-    }
-
-    /** Turns this owner's copies on, if the cluster is known to have marked their stored format. */
-    private void beginCopiesIf(boolean hasFormat) {
-        if (hasFormat && !isUnsafe) {
-            copies.begin();
-        }
     }
 
     /**
@@ -116,10 +110,9 @@ final class CopyCheck {
     /**
      * Checks the listing that follows this owner's claim, and records the run of Redis in the tier if that run is new.
      */
-    Future<Void> afterClaim(Term ours, Term.Listed listed) {
-        refuseLeftRun(listed.copy());
-        beginCopiesIf(listed.format() >= StoredFormat.TERMS);
-        copy = listed.copy();
+    Future<Void> afterClaim(Term ours, ReservationCopy newest) {
+        refuseLeftRun(newest);
+        copy = newest;
         // An earlier owner may still serve on another primary. Wait as long as the longest possible lease before this
         // owner serves.
         if (!isUnsafe && !isAfterStop && found.mayHaveRival(copy)) {

@@ -13,8 +13,6 @@ record CopyState(int bits) {
     enum Flag {
         /** The copies are turned on. */
         BEGUN,
-        /** The shard served before that, and its first copy isn't stored. Appends don't wait for the tier meanwhile. */
-        FIRST_COPY_DUE,
         /** The last copy that was needed has failed, or is late. */
         COPY_LATE,
         /** The last reservation says that only this Redis has the events. */
@@ -61,8 +59,7 @@ record CopyState(int bits) {
     /** While the replicas are unsteady, a later unreplicated reservation that they all have stays recorded. */
     CopyState afterWrite(boolean isReplicated, boolean isCopied, boolean areUnsteady) {
         return with(Flag.RECORDED, !isReplicated && (isCopied || (is(Flag.RECORDED) && areUnsteady)))
-                .with(Flag.VOUCHED, isReplicated)
-                .with(Flag.FIRST_COPY_DUE, is(Flag.FIRST_COPY_DUE) && !isCopied);
+                .with(Flag.VOUCHED, isReplicated);
     }
 
     /**
@@ -73,11 +70,6 @@ record CopyState(int bits) {
         return isLacking || isAhead || is(Flag.NEW_RUN);
     }
 
-    /** True if a reservation waits on for a late copy. Once all replicas are back, the next one may need none. */
-    boolean awaitsLateCopy(boolean isLagging, boolean isAhead) {
-        return !is(Flag.FIRST_COPY_DUE) && needsCopy(isLagging, isAhead);
-    }
-
     /** True if appends wait for a copy that has failed, or is late. */
     boolean delaysAppends(boolean isLagging) {
         return is(Flag.COPY_LATE) && needsCopy(isLagging, false);
@@ -85,7 +77,7 @@ record CopyState(int bits) {
 
     /** True if appends may be acknowledged while replicas are missing. */
     boolean allowsAppends() {
-        return is(Flag.RECORDED) || is(Flag.FIRST_COPY_DUE);
+        return is(Flag.RECORDED);
     }
 
     /**

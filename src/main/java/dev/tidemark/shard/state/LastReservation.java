@@ -31,12 +31,10 @@ record LastReservation(Additions additions, String run, long redisMs) {
     private static final String RUN_AT_RISK = "redis_run_id";
 
     /**
-     * The fields that a shard adds to the text of a {@link ReservationFile}. Older versions ignore them, and write
-     * none.
+     * The fields that a shard adds to the text of a {@link ReservationFile}.  Old reservations have none.
      *
      * @param number rises with each reservation
-     * @param isCopied true if the writer had copies to the tier turned on, so the cluster has marked their stored
-     *     format
+     * @param isCopied true if the writer had copies to the tier turned on
      * @param isUnchecked true if Redis may have lost events in a failover, and some of the writer's stripes hadn't
      *     reconnected yet to check that
      * @param replicas the highest number of Redis's replicas that the writer has seen on {@code run}

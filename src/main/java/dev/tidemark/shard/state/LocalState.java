@@ -1,7 +1,6 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.AcknowledgedFile;
@@ -12,7 +11,6 @@ import dev.tidemark.archive.shared.FolderReconciler;
 import dev.tidemark.archive.shared.ReturnedStreams;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecentDeletions;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
@@ -26,7 +24,6 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
-import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.recovery.Evidence;
@@ -68,7 +65,6 @@ public final class LocalState implements ShardState {
     private final Vertx vertx;
     private final RandomGenerator random;
     private final OpenedState openedState;
-    private final FormatGate formats;
     private final DeletedStreams deleted;
     private final @Nullable ProgressMarks marks;
 
@@ -88,7 +84,6 @@ public final class LocalState implements ShardState {
         this.deleted = deleted;
         vertx = machine.vertx();
         random = machine.random();
-        formats = new FormatMarks(vertx, openedState.data()::mark);
         this.openedState = openedState;
     }
 
@@ -302,10 +297,6 @@ public final class LocalState implements ShardState {
         if (tier == null) {
             return vertx.executeBlocking(
                     () -> {
-                        if (isNew(data)) {
-                            LongFiles.markNew(data);
-                            SharedFiles.markNew(data);
-                        }
                         // Throws if only a tier has the directory's older events.
                         var unused = TierStart.withoutTier(data);
                         return new Filled(false, Map.of());
@@ -314,16 +305,12 @@ public final class LocalState implements ShardState {
         }
         return TierStart.onWorker(vertx, () -> {
                     if (isNew(data)) {
-                        LongFiles.markNew(data);
                         Map<StreamRecord, Position> marked = TierStart.fill(
                                 tier.url(),
                                 machine.store(tier.url()),
                                 options.streams().defaults(),
                                 data,
                                 machine.clock());
-                        if (Disk.entries(data.archive()).isEmpty()) {
-                            SharedFiles.markNew(data);
-                        }
                         return Optional.of(marked);
                     }
                     // The time-out below is for a tier that is unreachable, not for a slow start of its client.
@@ -412,12 +399,6 @@ public final class LocalState implements ShardState {
     @Override
     public IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams) {
         return ids.stop(streams);
-    }
-
-    /** Marks only the data directory. A tier and a backup get their markers with the first record that needs them. */
-    @Override
-    public FormatGate formats() {
-        return formats;
     }
 
     @Override

@@ -2,7 +2,6 @@ package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.data.ReservationFile.Reservation;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
@@ -54,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * that alone has them. It also does so while appends leave out a {@linkplain ReplicaRanks spare}, and then lists the
  * other replicas. So a failover adds no gap, unless an operator has promoted the spare.
  *
- * <p>No copies are stored until the cluster has marked {@link StoredFormat#TERMS}; see {@link #begin}. Any thread; one
+ * <p>No copies are stored with {@code cluster.unsafe_takeover}; see {@link #begin}. Any thread; one
  * reservation at a time.
  */
 final class ReservationCopies implements Replicas.Witness {
@@ -208,22 +207,10 @@ final class ReservationCopies implements Replicas.Witness {
         return hasBegun() && (!copy.exists() || found.mayHaveRival(copy)) ? announce(ours) : Future.succeededFuture();
     }
 
-    /**
-     * Turns the copies on, and has the live log report its counts of replicas here. Call it once the cluster has marked
-     * the copies' stored format.
-     */
+    /** Turns the copies on, and has the live log report its counts of replicas here. */
     void begin() {
         set(Flag.BEGUN, true);
         liveLog.replicas().reportTo(this);
-    }
-
-    /**
-     * Turns the copies on for a shard that already serves. Its appends continue as before until the first copy is
-     * stored.
-     */
-    void beginWhileServing() {
-        set(Flag.FIRST_COPY_DUE, true);
-        begin();
     }
 
     boolean hasBegun() {
@@ -367,9 +354,7 @@ final class ReservationCopies implements Replicas.Witness {
                     synchronized (this) {
                         state = state.afterWrite(isReplicated, isCopied, areUnsteady);
                     }
-                    if (!state.is(Flag.FIRST_COPY_DUE)) {
-                        liveLog.replicas().excuse(ranks);
-                    }
+                    liveLog.replicas().excuse(ranks);
                 })
                 .mapEmpty();
     }
@@ -421,10 +406,6 @@ final class ReservationCopies implements Replicas.Witness {
             copied = await(lastCopy, isAhead, PATIENCE_MS);
         }
         return copied.transform(ended -> {
-            // A shard that was serving before copies began doesn't wait for its first one.
-            if (ended.failed() && state.is(Flag.FIRST_COPY_DUE)) {
-                return Future.succeededFuture(false);
-            }
             if (ended.failed()) {
                 noteWait(ended.cause().getMessage());
             }
@@ -446,7 +427,7 @@ final class ReservationCopies implements Replicas.Witness {
             if (copy.isComplete()) {
                 return copy.mapEmpty();
             }
-            if (!state.awaitsLateCopy(liveLog.replicas().isLagging(), isAhead)) {
+            if (!state.needsCopy(liveLog.replicas().isLagging(), isAhead)) {
                 return Future.failedFuture("no response yet");
             }
             noteWait("no response yet");
@@ -465,8 +446,7 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** True while a reservation waits for a copy that may yet succeed, or may first wait for a slow replica. */
     boolean isCopying() {
-        return (!lastCopy.isComplete() && !state.is(Flag.FIRST_COPY_DUE))
-                || liveLog.replicas().areUnsteady();
+        return !lastCopy.isComplete() || liveLog.replicas().areUnsteady();
     }
 
     /** Records a stored copy, and returns true. The run stays new if the owner has moved again during the write. */

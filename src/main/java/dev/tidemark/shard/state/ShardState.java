@@ -1,6 +1,5 @@
 package dev.tidemark.shard.state;
 
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecentDeletions;
 import dev.tidemark.shard.ShardIds;
 import dev.tidemark.shard.storage.Storage;
@@ -13,9 +12,6 @@ import dev.tidemark.shard.storage.Storage;
 public interface ShardState extends ShardIds.Store {
     /** The state as this start has found it, from which the shard is built. */
     OpenedState opened();
-
-    /** The gate that locks older versions out of this state before a newer format is written. */
-    FormatGate formats();
 
     /** Creates the shard's kind of storage. Called once. */
     Storage storage(Storage.Dependencies dependencies);

@@ -8,10 +8,8 @@ import dev.tidemark.archive.shared.FolderReconciler;
 import dev.tidemark.archive.shared.QueueCatchUp;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -52,7 +50,6 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -192,17 +189,17 @@ public final class TakeOver {
      *
      * @param doubted true if other nodes know that Redis may have lost events of this shard
      */
-    public Future<ShardState> open(DataDirectory data, boolean doubted, FormatGate formats) {
+    public Future<ShardState> open(DataDirectory data, boolean doubted) {
         writer = DiskStart.writer(vertx);
         Claiming claiming = new Claiming(data, Objects.requireNonNullElseGet(connected, () -> liveLog(data)), doubted);
         claimed = claiming;
         return Succession.run(claiming, doubted)
                 .compose(steps::unlessStopping)
-                .compose(claims -> vertx.executeBlocking(() -> state(data, claiming, claims, formats)));
+                .compose(claims -> vertx.executeBlocking(() -> state(data, claiming, claims)));
     }
 
     /** Builds the shard's state from the results of the finished steps. Blocking I/O. */
-    private ShardState state(DataDirectory data, Claiming claiming, Evidence.Claims claims, FormatGate formats) {
+    private ShardState state(DataDirectory data, Claiming claiming, Evidence.Claims claims) {
         StreamRecords records = new StreamRecords(data.archive(), machine.disk());
         LiveLogParts live = claiming.live.result();
         // This owner may create the reservation in Redis only if it has found none. Otherwise it only replaces the
@@ -210,11 +207,6 @@ public final class TakeOver {
         // next owner.
         AtomicBoolean mayCreate = new AtomicBoolean(claiming.reserved.result().isEmpty());
         ReservationCopies copies = claiming.copies;
-        // The tier may get copies of the reservation only once the cluster has marked their stored format. The running
-        // shard calls this periodically, because a node of an older version can delay that.
-        Supplier<Future<Void>> beginCopies = () -> copies.hasBegun() || ownership.isUnsafe()
-                ? Future.succeededFuture()
-                : formats.begin(StoredFormat.TERMS).onSuccess(begun -> copies.beginWhileServing());
         Interim interim = claiming.interim;
         if (interim != null) {
             // An interim owner has no streams on disk, no shared queue, and no claim on the tier that it could use.
@@ -232,13 +224,7 @@ public final class TakeOver {
                             Set.of(),
                             Position.ZERO));
             return new ClusterState(
-                    vertx,
-                    nothing,
-                    interim.gate(formats),
-                    mayCreate,
-                    copies,
-                    beginCopies,
-                    dependencies -> new InterimStorage(dependencies, interim));
+                    vertx, nothing, mayCreate, copies, dependencies -> new InterimStorage(dependencies, interim));
         }
         OpenedState.Young young = Objects.requireNonNull(claiming.young);
         StreamRecords.Listing folders = Objects.requireNonNull(claiming.folders);
@@ -247,10 +233,8 @@ public final class TakeOver {
         return new ClusterState(
                 vertx,
                 openedState,
-                formats,
                 mayCreate,
                 copies,
-                beginCopies,
                 dependencies -> new ClusterStorage(dependencies, epoch, termNoteText()));
     }
 
@@ -807,9 +791,6 @@ public final class TakeOver {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive(), machine.disk());
         SharedFiles.Opened shared = currentQueue(data);
-        // A queue may take new streams only once the cluster has marked its stored format. A queue in the tier proves
-        // that.
-        shared.queue().admit(hasQueue());
         QueueCatchUp queue = new QueueCatchUp(shared.queue());
         Set<StreamId> withFolders = restored.stream().map(StreamRecord::id).collect(Collectors.toSet());
         // Collect Redis's records that the restore hasn't applied: those of streams that the tier lacks, and those of

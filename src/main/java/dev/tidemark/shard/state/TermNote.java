@@ -22,11 +22,11 @@ import java.util.Optional;
  * "url-of-B claim-7 B". If B stops too, C continues the same term. C then knows from the note that a claim of B in the
  * tier is no sign of a later owner.
  *
- * @param url the address of the last owner that was permitted to serve, which only release 0.7.0 and older ones read
+ * @param url the address of the last owner that was permitted to serve, which only release 0.7.0 reads
  * @param term the claim under which that owner served, and the heirs so far
  */
 record TermNote(String url, Term term) {
-    /** Parses a note. Empty if the text names no term, as in the voucher of an older version. */
+    /** Parses a note. Empty if the text names no term. */
     static Optional<TermNote> parse(String text) {
         List<String> words = List.of(text.split(" ", -1));
         return words.size() < 2

@@ -265,7 +265,6 @@ public class DiskStorage implements Storage {
         if (absent.addNamed()) {
             streams.alsoFind(absent);
         }
-        catalog.checkRoomWith(new RecordRoom(dependencies, young.queue()));
         young.addTo(
                 streams, new StreamKeys(dependencies.liveLog(), this::beforeIdle, this::leftInRedis), new ForQueue());
     }

@@ -3,7 +3,6 @@ package dev.tidemark.shard.storage;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.catalog.Catalog;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.erase.ErasureTargets;
 import dev.tidemark.event.Erasure;
@@ -65,7 +64,6 @@ public interface Storage extends FinalStop {
             Machine machine,
             ShardOptions options,
             OpenedState opened,
-            FormatGate formats,
             ShardIds ids,
             KeeperGroup keepers,
             ManagedLiveLog managed,

@@ -43,7 +43,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -70,12 +69,6 @@ public class TieredStorage extends DiskStorage {
     final TierStop stop;
 
     private final TierRules rules;
-
-    /**
-     * The newest stored format that a journal's record needs, which the uploader asks for. Only journals are watched
-     * for this, because no other record can need a format above {@code StoredFormat.ofStreamsIn}.
-     */
-    private final AtomicInteger recordsFormat = new AtomicInteger(1);
 
     /**
      * Chooses the streams that a round of uploads checks: the changed ones, and some others. Null before
@@ -177,11 +170,6 @@ public class TieredStorage extends DiskStorage {
                 new StreamVisits(streams.view(), dependencies.machine().visitsMax());
         visits = ofUploads;
         streams.watchStorage(ofUploads::changed);
-        streams.watchStorage(stream -> {
-            if (stream.name().isJournal()) {
-                recordsFormat.accumulateAndGet(stream.record().storedFormat(), Math::max);
-            }
-        });
         if (young.isPossible()
                 && Objects.requireNonNull(dependencies.options().tier()).required()) {
             streams.watchStorage(this::awaitCopy);
@@ -345,11 +333,6 @@ public class TieredStorage extends DiskStorage {
         @Override
         public Collection<? extends LiveStream> streams() {
             return TieredStorage.this.streams().view();
-        }
-
-        @Override
-        public int recordsFormat() {
-            return recordsFormat.get();
         }
 
         @Override

@@ -387,13 +387,13 @@ final class YoungQueue {
 
     // ---- the tier, which copies the queue like one stream
 
-    /** The queue as an archive to upload; empty until it exists and has its format. */
+    /** The queue as an archive to upload; empty until it exists. */
     Optional<TierUpload.Source> source() {
         ArchiveReader entries = queue.inTier().entries();
         // After the entries come: the record's revision, the position up to which old segments are removed, and the one
         // up to which an upload is awaited. The last two say that no collection needs the queue's events, and that none
         // are erased.
-        return entries == null || queueId == null || !queue.isAdmitted()
+        return entries == null || queueId == null || !queue.exists()
                 ? Optional.empty()
                 : Optional.of(new TierUpload.Source(
                         queueId,

@@ -65,7 +65,7 @@ public final class BackedUpLimits {
     /** For each stream of a user, its own copy, followed by those of its members. */
     private static Map<StreamId, List<Copy>> copies(ObjectStore backup, UnaryOperator<StreamRecord> choice)
             throws IOException {
-        int unusedFormat = FormatMark.of(backup);
+        FormatMark.check(backup);
         Map<StreamId, List<Copy>> copies = new LinkedHashMap<>();
         int membersMax = 0;
         for (Copy copy : in(backup, choice)) {

@@ -2,7 +2,6 @@ package dev.tidemark.tier.backup;
 
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -85,12 +84,6 @@ public final class Backup {
     /** The streams in whose new events this run has found a gap, including gaps in members. */
     private final Set<StreamName> withGaps;
 
-    /**
-     * True if the backup is known to have the {@link FormatMark} for compressed blocks of events, which keeps versions
-     * that can't read them away.
-     */
-    private boolean isMarked;
-
     /** The streams in which this run has met damage on the server that is new to the backup, including members. */
     private final Set<StreamName> withDamage;
 
@@ -134,6 +127,16 @@ public final class Backup {
                 .forEach((folder, entry) ->
                         backup.known(new StreamObjects(folder)).expect(entry));
         return backup;
+    }
+
+    /** Stores the {@link FormatMark}, before the first record or segment. */
+    void mark() throws IOException {
+        Path scratch = Files.createTempFile("tidemark", ".json");
+        try {
+            FormatMark.mark(store, scratch);
+        } finally {
+            Files.deleteIfExists(scratch);
+        }
     }
 
     /** Makes this run keep the backup's {@link ContentList}. The run must end with {@link #storeList}. */
@@ -351,6 +354,7 @@ public final class Backup {
                     withGaps,
                     withDamage);
             member.keepsList = keepsList;
+            member.mark();
             members.put(index, member);
         }
         return member;
@@ -397,22 +401,14 @@ public final class Backup {
         put(known, keepsList ? known.names.listedRecord(n) : known.names.record(StreamObjects.EPOCH, n), record);
     }
 
-    /** Stores a record, after the marker of the stored format that it needs. */
     private void put(BackupFolder known, String name, String record) throws IOException {
         Path file = Files.createTempFile("tidemark", ".json");
         try {
-            int format = FormatMark.neededFor(record);
-            if (format >= StoredFormat.HEADERS && store instanceof MemberStore part) {
-                // Only a member's record shows its headers, and a restore takes the format from the top of the backup.
-                FormatMark.admit(part.backup(), format, file);
-            }
-            FormatMark.admit(store, format, file);
             Files.writeString(file, record);
             store.put(name, file);
             known.record = new ObjectStore.Stored(name, Files.size(file));
             known.text = record;
         } finally {
-            // If the format marker couldn't be stored, that attempt has removed the file already.
             Files.deleteIfExists(file);
         }
     }
@@ -464,20 +460,9 @@ public final class Backup {
         }
     }
 
-    /** Stores a segment as the one that follows a position, after the marker of the format that it needs. */
+    /** Stores a segment as the one that follows a position. */
     private void store(StreamId stream, BackupFolder known, Position after, ReceivedSegment received)
             throws IOException {
-        if (received.hasBlocks && !isMarked) {
-            Path scratch = Files.createTempFile("tidemark", ".json");
-            try {
-                // The marker belongs at the top of the backup, also if this is a member's folder.
-                FormatMark.admit(
-                        store instanceof MemberStore part ? part.backup() : store, StoredFormat.BLOCKS, scratch);
-                isMarked = true;
-            } finally {
-                Files.deleteIfExists(scratch);
-            }
-        }
         reportHole(stream, known, after, received);
         StreamObjects.Range range = new StreamObjects.Range(after, received.through, StreamObjects.EPOCH);
         ObjectStore.Stored object = new ObjectStore.Stored(known.names.segment(range), received.bytes);

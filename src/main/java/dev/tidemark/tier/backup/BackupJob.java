@@ -112,6 +112,7 @@ public final class BackupJob {
     }
 
     private void backUp(List<Listed> streams, Set<StreamId> lacking, Backup backup) throws IOException {
+        backup.mark();
         // List all streams as incomplete first, so that even a killed run leaves a warning for a restore.
         UnfinishedRunFile.write(store, lacking);
         try {

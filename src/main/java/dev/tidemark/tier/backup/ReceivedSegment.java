@@ -45,9 +45,6 @@ final class ReceivedSegment implements AutoCloseable {
     @Nullable
     Position start;
 
-    /** True if the segment has compressed blocks of events, which need a newer format. */
-    boolean hasBlocks;
-
     ReceivedSegment() throws IOException {}
 
     /** @throws IOException if the segment is damaged or was cut short */
@@ -55,10 +52,7 @@ final class ReceivedSegment implements AutoCloseable {
         bytes = Files.copy(response, file, StandardCopyOption.REPLACE_EXISTING);
         if (bytes > 0) {
             Segment segment = Segment.open(store(), object());
-            segment.each(0, excerpts -> {
-                hasBlocks = hasBlocks || CopiedPages.hasBlocks(excerpts);
-                gaps.take(excerpts);
-            });
+            segment.each(0, gaps::take);
             CopiedPages.Start first = CopiedPages.start(segment.block(0));
             start = first == null ? null : first.after();
             through = segment.through();

@@ -5,9 +5,7 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveRebuild;
 import dev.tidemark.archive.CopiedPages;
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
-import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
@@ -139,8 +137,8 @@ public final class Restore {
 
     /** The archives that {@link #open} has opened; null before that. */
     private @Nullable Archive opened;
-    /** The data directory whose archives get long files, which hold several days; null for one file a day. */
-    private @Nullable DataDirectory longFilesIn;
+
+    private boolean writesLongFiles;
 
     /** The archives that are being written. */
     private final Map<StreamId, ArchiveRebuild> writing = new ConcurrentHashMap<>();
@@ -534,8 +532,8 @@ public final class Restore {
         };
         List<BackedUpStream> complete = new ArrayList<>();
         try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
-            if (longFilesIn != null) {
-                archives.use(new LongFiles(longFilesIn, defaultBounds(streams)));
+            if (writesLongFiles) {
+                archives.boundFilesBy(defaultBounds(streams));
             }
             ParallelRequests.Work<BackedUpStream, Written> writeOne = stream -> {
                 records.create(stream.record());
@@ -588,9 +586,9 @@ public final class Restore {
         }
     }
 
-    /** Makes the restore write long files of the default size. The archives must belong to {@code data}. */
-    public void writeLongFilesIn(DataDirectory data) {
-        longFilesIn = data;
+    /** Makes the restore write long files. */
+    public void writeLongFiles() {
+        writesLongFiles = true;
     }
 
     /**

@@ -9,7 +9,6 @@ import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.ReservedType;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Setting;
@@ -43,9 +42,6 @@ final class SpreadRestore {
     private final List<String> damage = new ArrayList<>();
     private long lost;
     private Erasure erasure = Erasure.NONE;
-
-    /** The newest format that the events of a member need. */
-    private int eventsFormat;
 
     /**
      * @param root the directory of the new archives
@@ -88,7 +84,6 @@ final class SpreadRestore {
             new StreamRecords(folder).create(whole);
         } else {
             erasure = erasure.and(backed.erasure());
-            eventsFormat = Math.max(eventsFormat, backed.eventsFormat());
         }
         Archive archives = new Archive(folder, Restore.LIMITS, () -> 0);
         opened.add(archives);
@@ -126,8 +121,6 @@ final class SpreadRestore {
                         whole.revision(),
                         /* keyEnds= */ null,
                         /* membership= */ null)
-                .withEventsFormat(whole.storedFormat() >= StoredFormat.COLLECTIONS ? whole.storedFormat() : 0)
-                .withEventsFormat(eventsFormat)
                 .withSourcesOf(whole)
                 .with(erasure);
         StreamRecord.Life life = whole.life();

@@ -76,7 +76,7 @@ public final class Tier {
         cache = new SegmentCache(
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
         metrics = new TierMetrics(clock, pace.maxLagMs());
-        objects = new TierObjects(store, index, owner, data, pace.filesLeave(), sources::format, clock, metrics);
+        objects = new TierObjects(store, index, owner, data, pace.filesLeave(), clock, metrics);
         sweep = new TierSweep(objects, index);
         upload = new TierUpload(objects, sources, moved, clock, pace, metrics);
     }

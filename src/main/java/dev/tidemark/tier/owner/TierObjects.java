@@ -10,14 +10,12 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.RetentionRules;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.SegmentPacker;
 import dev.tidemark.tier.StopMark;
@@ -43,7 +41,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,7 +99,6 @@ class TierObjects {
     /** True if old local files leave the disk once the tier has them. */
     private final boolean filesLeave;
 
-    private final IntSupplier youngFormat;
     private final Clock clock;
 
     final OwnershipCheck check;
@@ -157,7 +153,6 @@ class TierObjects {
 
     /**
      * @param data the data directory
-     * @param youngFormat returns the newest stored format that the streams in the shared queue may have
      */
     TierObjects(
             ObjectStore store,
@@ -165,10 +160,8 @@ class TierObjects {
             TierOwner owner,
             Path data,
             boolean filesLeave,
-            IntSupplier youngFormat,
             Clock clock,
             TierMetrics metrics) {
-        this.youngFormat = youngFormat;
         this.store = store;
         this.index = index;
         this.owner = owner;
@@ -626,16 +619,7 @@ class TierObjects {
             StreamObjects.Range range =
                     new StreamObjects.Range(after, packer.through(), writer.epoch()).blanked(erasure);
             ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(file));
-            // The store must have the marker of a format before any object in that format. Take the highest that
-            // applies. Compressed blocks need one. So do blanks, whose format the stream's record shows. The shared
-            // queue needs that of its own record, and that of the young streams in it, which may have risen since the
-            // record was stored. Any stream may have got its first headers since then.
-            boolean isQueue = StreamObjects.isOfQueue(objects.folder());
-            int ofRecord = range.stamp() > 0 || isQueue ? FormatMark.neededFor(recordOf(archive)) : 1;
-            int ofStreams = youngFormat.getAsInt();
-            writer.admit(Math.max(
-                    Math.max(packer.format(), ofRecord), isQueue || ofStreams >= StoredFormat.HEADERS ? ofStreams : 1));
-            if (isQueue) {
+            if (StreamObjects.isOfQueue(objects.folder())) {
                 queueSegments.storePredecessor(objects, segments);
             }
             metrics.addSendingBytes(stored.bytes());

@@ -5,7 +5,6 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
@@ -181,7 +180,6 @@ final class TierRecords {
             return known.object().name();
         }
         String name = objects.recordAfter(known == null ? null : known.object().name(), writer.epoch());
-        writer.admit(FormatMark.neededFor(record));
         writer.putText(name, record);
         newest.put(objects, new Newest(new ObjectStore.Stored(name, content.length), digest));
         if (known != null) {

@@ -2,7 +2,6 @@ package dev.tidemark.tier.owner;
 
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.event.Erasure;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.tier.ObjectStore;
@@ -67,7 +66,6 @@ public final class TierSweep {
 
     private SegmentChain.Part storeBlanked(SegmentChain.Part old, Erasure erasure) throws IOException {
         StreamObjects.Range range = objects.stamps.blanked(old, erasure);
-        objects.writer.admit(StoredFormat.ERASURES);
         return storeCopy(old, range, block -> ArchiveCopy.blanked(block, erasure));
     }
 

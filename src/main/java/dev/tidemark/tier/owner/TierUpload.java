@@ -212,11 +212,6 @@ public final class TierUpload {
         /** Begins to add the erasures of the tier's record to a stream's own record, which lacks some. Doesn't block. */
         default void eraseAgain(StreamId stream, Erasure inTier) {}
 
-        /** The newest format that the streams in the shared queue may have. The queue's own record doesn't show that. */
-        default int format() {
-            return 1;
-        }
-
         /** The shared queue, if there is one. */
         default Optional<Source> queue() {
             return all().stream()

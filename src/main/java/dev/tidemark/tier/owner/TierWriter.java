@@ -19,8 +19,8 @@ final class TierWriter {
     private final AtomicLong files = new AtomicLong();
     private final AtomicLong writes = new AtomicLong();
     private volatile long epoch;
-    /** The newest format that the store is known to be marked with; guarded by this. */
-    private int admitted = 1;
+    /** True once the store is known to have its {@link FormatMark}. Set under this object's lock. */
+    private volatile boolean isMarked;
 
     TierWriter(ObjectStore store, OwnershipCheck check, Path data) {
         this.store = store;
@@ -31,9 +31,7 @@ final class TierWriter {
     /** Sets the owner's epoch, and removes the writes that a killed process has left unfinished in the store. */
     void begin(long ownersEpoch) throws IOException {
         epoch = ownersEpoch;
-        synchronized (this) {
-            admitted = 1;
-        }
+        isMarked = false;
         store.removeUnfinished(StreamObjects.ROOT);
     }
 
@@ -51,24 +49,30 @@ final class TierWriter {
         return data.resolve(DataDirectory.UPLOAD + files.incrementAndGet() + ".part");
     }
 
-    /** Marks the store with a format before an object in that format is stored, unless it has the marker. */
-    synchronized void admit(int format) throws IOException {
-        if (format > admitted) {
+    /** Checks the ownership, and marks the store before the first write. */
+    private void beforeWrite() throws IOException {
+        if (!isMarked) {
+            mark();
+        }
+        check.unlessRecent();
+        writes.incrementAndGet();
+    }
+
+    private synchronized void mark() throws IOException {
+        if (!isMarked) {
             check.unlessRecent();
-            FormatMark.admit(store, format, scratch());
-            admitted = format;
+            FormatMark.mark(store, scratch());
+            isMarked = true;
         }
     }
 
     void put(String name, Path content) throws IOException {
-        check.unlessRecent();
-        writes.incrementAndGet();
+        beforeWrite();
         store.put(name, content);
     }
 
     void putText(String name, String text) throws IOException {
-        check.unlessRecent();
-        writes.incrementAndGet();
+        beforeWrite();
         store.putText(name, text, scratch());
     }
 }

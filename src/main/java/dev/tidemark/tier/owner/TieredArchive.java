@@ -472,12 +472,6 @@ final class TieredArchive implements ArchiveReader {
         return copy;
     }
 
-    @Override
-    public @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
-        SegmentChain.Part part = segmentAfter(after);
-        return part == null ? null : new PlainSegment(cache, part.object());
-    }
-
     /** The segment with the first event above a position; null if that event must come from the local files. */
     private SegmentChain.@Nullable Part segmentAfter(Position after) {
         Position begin = localBegin();

@@ -118,7 +118,7 @@ public final class TierStart {
         try {
             Restore restore = restore(tryStore(url, store, data.id(), data.path()), store, clock);
             LOG.info("the data directory is new: looking for streams in {}", url);
-            data.mark(FormatMark.of(store));
+            FormatMark.check(store);
             data.fillArchive(directory -> {
                 int streams = restore.run(directory, record -> neededMs(unlessSpread(record, "tier.url"), defaults));
                 restore.findings().forEach(what -> LOG.error("{}: {}", url, what));

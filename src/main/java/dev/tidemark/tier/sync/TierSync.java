@@ -8,7 +8,6 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.Erasure;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -139,11 +138,6 @@ public final class TierSync {
          * find out for them where that copy begins. Blocking I/O.
          */
         boolean isPruned(StreamId folder);
-
-        /**
-         * The highest stored format that any stream's record needs, among the streams that were awake since the start.
-         */
-        int recordsFormat();
 
         /** Reports the bytes of segments that a stream's limits have removed. */
         void pruned(StreamId stream, long bytes);
@@ -401,12 +395,6 @@ public final class TierSync {
         @Override
         public void eraseAgain(StreamId stream, Erasure inTier) {
             shard.eraseAgain(stream, inTier);
-        }
-
-        @Override
-        public int format() {
-            // The data directory's format is an upper bound for its streams. A journal may need a newer one.
-            return Math.max(StoredFormat.ofStreamsIn(data.format()), shard.recordsFormat());
         }
 
         @Override

@@ -49,9 +49,7 @@ class VerifyIT {
 
     @BeforeEach
     void start() {
-        // The cases damage single events. BlocksIT checks archives with blocks.
-        server = ServerProcess.start(
-                dir.resolve("data"), Map.of("TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_ARCHIVE_BLOCKS", "false"));
+        server = ServerProcess.start(dir.resolve("data"), Map.of("TIDEMARK_FOLD_MAX_LAG", "1h"));
     }
 
     @AfterEach
@@ -60,7 +58,7 @@ class VerifyIT {
     }
 
     /** Events of four hours, each hour a file; all of it folded. */
-    private void fill(int events) {
+    private void fill(int events) throws IOException {
         Api api = server.api();
         assertEquals(
                 201,
@@ -81,6 +79,10 @@ class VerifyIT {
         }
         Api.Answer folded = api.fold(STREAM);
         assertEquals(200, folded.status(), folded::text);
+        // The cases damage single events. BlocksIT checks archives with blocks.
+        server.terminate();
+        RollFileBytes.unpack(server.data());
+        start();
     }
 
     /** All of one length. */
@@ -219,7 +221,7 @@ class VerifyIT {
     }
 
     @Test
-    void whatTheLiveLogSaysOtherwiseThanTheArchiveIsFound() {
+    void whatTheLiveLogSaysOtherwiseThanTheArchiveIsFound() throws IOException {
         fill(2_000);
         String key = "tidemark:{" + STREAM + "#0/" + server.api().seam(STREAM).getString("generation") + "}:live";
         String changed;

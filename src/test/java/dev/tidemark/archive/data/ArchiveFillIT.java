@@ -1,7 +1,6 @@
 package dev.tidemark.archive.data;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,8 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A new data directory gets all its archives or none, on whichever volume they lie. */
 class ArchiveFillIT {
-    /** The text of {@code id} that releases up to 0.5.0 accept. */
-    private static final String KNOWN_ID = "(?s)[0-9a-f]{32}(\\s+format \\d+.*)?";
 
     @TempDir
     Path root;
@@ -45,10 +42,6 @@ class ArchiveFillIT {
         }
     }
 
-    private static boolean opensInOlderReleases(Path data) throws IOException {
-        return Files.readString(data.resolve("id")).trim().matches(KNOWN_ID);
-    }
-
     @Test
     void aLinkedVolumeIsFilledInPlace() throws IOException {
         Path volume = root.resolve("volume");
@@ -67,7 +60,6 @@ class ArchiveFillIT {
                             .fileKey());
         }
         assertEquals(List.of("a", "b", "lost+found"), names(volume));
-        assertTrue(opensInOlderReleases(path));
     }
 
     @Test
@@ -81,7 +73,6 @@ class ArchiveFillIT {
                     }));
             assertEquals(List.of(), names(data.archive()));
         }
-        assertTrue(opensInOlderReleases(root));
     }
 
     private Path killedWhileWriting() throws IOException {
@@ -89,11 +80,9 @@ class ArchiveFillIT {
         try (DataDirectory data = DataDirectory.open(root.resolve("data"))) {
             data.fillArchive(directory -> {
                 writeStreams(directory);
-                data.mark(2);
                 copy(data.path(), killed);
             });
         }
-        assertFalse(opensInOlderReleases(killed));
         assertThrows(DataDirectory.Refused.class, () -> DataDirectory.openToRead(killed));
         return killed;
     }
@@ -101,12 +90,15 @@ class ArchiveFillIT {
     @Test
     void aKillDuringTheWritesLeavesNoStream() throws IOException {
         Path killed = killedWhileWriting();
+        // Release 0.7.0 leaves this line.
+        Path id = killed.resolve("id");
+        String text = Files.readString(id);
+        Files.writeString(id, "unfinished restore\n" + text);
         assertEquals(List.of(), DataDirectory.usedEntries(killed));
         try (DataDirectory data = DataDirectory.open(killed)) {
             assertEquals(List.of(), names(data.archive()));
-            assertEquals(2, data.format());
+            assertTrue(text.startsWith(data.id()));
         }
-        assertTrue(opensInOlderReleases(killed));
     }
 
     @Test
@@ -119,7 +111,6 @@ class ArchiveFillIT {
         try (DataDirectory data = DataDirectory.open(killed)) {
             assertEquals(List.of("a", "b"), names(data.archive()));
         }
-        assertTrue(opensInOlderReleases(killed));
     }
 
     @Test

@@ -3,7 +3,6 @@ package dev.tidemark.archive.shared;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.archive.shared.QueueOptions.Choice;
 import dev.tidemark.archive.shared.QueueScene.Device;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -37,11 +36,11 @@ class CompactionPaceTest {
     private long slowestMs;
     private int compactions;
 
-    private void begin(Choice choice, long eraseWithinMs, int count) {
+    private void begin(boolean isAuto, long eraseWithinMs, int count) {
         scene = new QueueScene(
                 new Medium.InMemory(),
                 new Race(),
-                new QueueOptions(64 << 10, choice, true, eraseWithinMs, 16 << 20, name -> true));
+                new QueueOptions(64 << 10, isAuto, eraseWithinMs, 16 << 20, name -> true));
         streams.addAll(scene.create(count));
         scene.foldAll(20);
         ends.put(Long.MIN_VALUE, 0L);
@@ -82,17 +81,18 @@ class CompactionPaceTest {
 
     @ParameterizedTest
     @CsvSource({
-        // The queue, hours of erase_within, minutes of an upload; the promised hours, and the most compactions a day.
-        "DEFAULT, 48, 0, 1, 30",
-        "AUTO, 48, 2, 1, 35",
-        "AUTO, 48, 20, 1, 96",
-        "SIZE, 48, 2, 48, 2",
-        "SIZE, 24, 2, 24, 4"
+        // True for auto, hours of erase_within, minutes of an upload; the promised hours, and the most compactions a
+        // day.
+        "true, 48, 0, 1, 30",
+        "true, 48, 2, 1, 35",
+        "true, 48, 20, 1, 96",
+        "false, 48, 2, 48, 2",
+        "false, 24, 2, 24, 4"
     })
     void theDeletionsOfADayShareFewCompactionsAndAreErasedInTime(
-            Choice choice, int eraseWithinHours, int uploadMinutes, int promisedHours, int compactionsMax) {
+            boolean isAuto, int eraseWithinHours, int uploadMinutes, int promisedHours, int compactionsMax) {
         int count = 20;
-        begin(choice, eraseWithinHours * HOUR_MS, count);
+        begin(isAuto, eraseWithinHours * HOUR_MS, count);
         uploadMs = uploadMinutes * MINUTE_MS;
         long before = entriesWritten();
         for (int i = 0; i < DELETIONS; i++) {
@@ -110,7 +110,7 @@ class CompactionPaceTest {
     @ParameterizedTest
     @ValueSource(ints = {20, 40, 80, 600})
     void aClockThatIsSetBackPutsNoErasureOff(int minutes) {
-        begin(Choice.AUTO, 2 * DAY_MS, 10);
+        begin(true, 2 * DAY_MS, 10);
         delete();
         assertErasedWithin(HOUR_MS);
         delete();
@@ -121,7 +121,7 @@ class CompactionPaceTest {
 
     @Test
     void aQueueThatHasGrownSinceItsLastCompactionLeavesTimeForALongOne() {
-        begin(Choice.AUTO, 2 * DAY_MS, 10);
+        begin(true, 2 * DAY_MS, 10);
         delete();
         assertErasedWithin(HOUR_MS);
         var unused = scene.create(100);

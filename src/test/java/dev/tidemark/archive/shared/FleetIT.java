@@ -41,8 +41,8 @@ class FleetIT {
         return Api.figure(api.get("/metrics").text(), name);
     }
 
-    private static boolean hasPieces(ServerProcess server) throws IOException {
-        return Files.readString(server.data().resolve("id")).endsWith("format 8\n");
+    private static boolean hasQueue(ServerProcess server) {
+        return Files.exists(server.data().resolve("needs-shared-queue"));
     }
 
     private static void create(Api api, int from, int to) {
@@ -72,10 +72,10 @@ class FleetIT {
             assertEquals(201, api.append("watched", List.of("1")).status());
             create(api, 0, 990);
             assertEquals(200, api.fold("early").status());
-            assertFalse(hasPieces(server));
+            assertFalse(hasQueue(server));
             create(api, 990, 1_000);
             Waiting.await().until(() -> server.log().stream().anyMatch(line -> line.contains("share one queue")));
-            assertTrue(hasPieces(server));
+            assertTrue(hasQueue(server));
 
             assertEquals(201, api.append("late", List.of("1")).status());
             assertEquals(201, api.append("grouped", List.of("1")).status());

@@ -144,7 +144,6 @@ interface Medium {
 
         private void start() {
             archives = new Archive(data.archive(), Limits.DEFAULT, OpenArchives.ofProcess(), this, () -> Sample.DAY);
-            archives.writeBlocksWhen(() -> true);
         }
 
         @Override

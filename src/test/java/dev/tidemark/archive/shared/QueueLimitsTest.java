@@ -59,7 +59,7 @@ class QueueLimitsTest {
     }
 
     private List<Device> begin(int streams, long youngBytes, long fileBytes) {
-        return begin(streams, new QueueOptions(youngBytes, 60_000, fileBytes).forNewData());
+        return begin(streams, new QueueOptions(youngBytes, 60_000, fileBytes));
     }
 
     private List<Device> begin(int streams, QueueOptions options) {
@@ -183,7 +183,7 @@ class QueueLimitsTest {
     @Test
     void aCopyOfSeveralPagesStandsInForTheDiskAndIsToldFromAnotherHistory() {
         Medium.InMemory disk = new Medium.InMemory();
-        scene = new QueueScene(disk, race, new QueueOptions(MIB, 60_000, 64 * MIB).forNewData());
+        scene = new QueueScene(disk, race, new QueueOptions(MIB, 60_000, 64 * MIB));
         scene.create(SharedLog.PAGE_ENTRIES + SharedLog.COMPARED_ENTRIES).get(0).fold(5);
         scene.copy = copyOf(disk.entries().restored());
         disk.entries().damage(Position.ZERO, disk.entries().readableThrough());
@@ -308,7 +308,7 @@ class QueueLimitsTest {
 
     @Test
     void aQueueThatNobodyChoseErasesWithinAnHour() {
-        begin(2, new QueueOptions(MIB, QueueOptions.Choice.AUTO, true, Sample.DAY_MS, MIB, name -> true))
+        begin(2, new QueueOptions(MIB, true, Sample.DAY_MS, MIB, name -> true))
                 .get(0)
                 .delete();
         assertFalse(compacts(ROOMY));

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** A data directory with a shared queue of format 8 and one stream. The test decides when the tier has the stream's folder. */
+/** A data directory with a shared queue and one stream. The test decides when the tier has the stream's folder. */
 final class QueueOnDisk implements QueueHost, AutoCloseable {
     static final StreamRecord RECORD = new StreamRecord(
             new StreamId(new StreamName("device"), Sample.GENERATION),
@@ -52,17 +52,14 @@ final class QueueOnDisk implements QueueHost, AutoCloseable {
 
     private void open() throws IOException {
         archives = new Archive(data.archive(), Limits.DEFAULT, () -> nowMs);
-        archives.writeBlocksWhen(() -> true);
         StreamRecords records = new StreamRecords(data.archive());
         SharedFiles files = new SharedFiles(data, records, archives);
         StreamRecords.Listing found = records.listReadOnly();
-        QueueOptions options = new QueueOptions(youngBytes, 60_000, 1 << 20).forNewData();
+        QueueOptions options = new QueueOptions(youngBytes, 60_000, 1 << 20);
         SharedFiles.Opened opened = files.open(found.streams(), new Generation(1), options, Runnable::run);
         queue = opened.queue();
         queue.host(this);
-        if (!queue.writesPieces()) {
-            files.beginPieces(queue, opened.own());
-            queue.beginPieces();
+        if (found.streams().isEmpty()) {
             queue.changes().create(RECORD).join();
         }
         boolean isDirect = !new FolderReconciler(queue).of(found).streams().isEmpty();

@@ -44,7 +44,7 @@ class QueueRacesTest {
 
     /** The stream before the race. */
     enum Shape {
-        /** Format 6, where each fold writes a body. */
+        /** A small body and pieces, of which nothing is due. */
         BODY,
         /** A body and pieces, whose first move is due. */
         PIECES,
@@ -86,7 +86,7 @@ class QueueRacesTest {
 
     private void begin(Medium medium, Shape shape) {
         QueueOptions options = new QueueOptions(YOUNG_BYTES, 60_000, 1 << 20);
-        scene = new QueueScene(medium, race, shape == Shape.BODY ? options : options.forNewData());
+        scene = new QueueScene(medium, race, options);
         another = scene.create(1).get(0);
         another.fold(TINY);
         create(shape);

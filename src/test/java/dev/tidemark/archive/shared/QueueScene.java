@@ -73,10 +73,6 @@ final class QueueScene implements QueueHost {
             queue.inTier().setCopy(copy);
         }
         queue.load(0);
-        queue.admit(true);
-        if (options.wantsPieces()) {
-            queue.beginPieces();
-        }
         new FolderReconciler(queue).of(medium.list());
         queue.host(this);
     }

@@ -47,7 +47,7 @@ class ArchiveFilesIT {
     private Path newest;
 
     @BeforeEach
-    void fill() {
+    void fill() throws IOException {
         start();
         assertEquals(
                 201,
@@ -67,6 +67,9 @@ class ArchiveFilesIT {
             assertEquals(201, answer.status(), answer::text);
         }
         assertEquals(200, api().fold(STREAM).status());
+        stop();
+        RollFileBytes.unpack(data);
+        start();
         assertEquals(HOURS, files().size());
         newest = files().get(HOURS - 1);
     }
@@ -77,8 +80,7 @@ class ArchiveFilesIT {
     }
 
     private void start() {
-        server =
-                ServerProcess.start(data, Map.of("TIDEMARK_FOLD_MAX_LAG", "300ms", "TIDEMARK_ARCHIVE_BLOCKS", "false"));
+        server = ServerProcess.start(data, Map.of("TIDEMARK_FOLD_MAX_LAG", "300ms"));
     }
 
     private void stop() {

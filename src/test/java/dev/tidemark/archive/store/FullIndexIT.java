@@ -35,7 +35,6 @@ class FullIndexIT {
                 new StreamRecord(new StreamId(new StreamName("busy"), Sample.GENERATION), Map.of(), 1, false);
         new StreamRecords(root).create(record);
         try (Archive archive = new Archive(root, Limits.DEFAULT)) {
-            archive.writeBlocksWhen(() -> true);
             StreamArchive stream = archive.stream(record);
             stream.append(Sample.slices(Sample.run(0, 1, 1)));
             stream.force();

@@ -13,7 +13,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchivePage;
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;
@@ -75,7 +74,7 @@ class LongFileDamageIT {
         directory = empty;
         data = DataDirectory.open(empty.resolve("data"));
         files.blocks = true;
-        files.longFiles = new LongFiles(data, stream -> bounds);
+        files.fileBounds = stream -> bounds;
     }
 
     @AfterEach

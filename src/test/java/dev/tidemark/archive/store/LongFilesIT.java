@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchivePage;
-import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.LongFile;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.check.ArchiveCheck;
@@ -23,7 +23,6 @@ import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finding;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.FileBounds;
@@ -54,7 +53,7 @@ class LongFilesIT {
         data = DataDirectory.open(directory);
         root = data.archive();
         files.blocks = true;
-        files.longFiles = new LongFiles(data, stream -> bounds);
+        files.fileBounds = stream -> bounds;
         archive = files.open(root);
     }
 
@@ -110,14 +109,12 @@ class LongFilesIT {
     }
 
     @Test
-    void theFormatBeginsWithTheFirstFileThatTakesASecondDay() {
+    void aFileIsLongOnceItTakesASecondDay() {
         days(0, 1);
-        assertEquals(1, data.format());
         assertNull(archive.oldestLongFile());
         days(1, 100);
-        assertEquals(StoredFormat.LONG_FILES, data.format());
         assertEquals(namesOf(0), rollFiles());
-        assertEquals(new LongFiles.Extent(Sample.DAY, Sample.at(99 * DAY_MS + 4, 0)), archive.oldestLongFile());
+        assertEquals(new LongFile(Sample.DAY, Sample.at(99 * DAY_MS + 4, 0)), archive.oldestLongFile());
         assertWhole();
     }
 

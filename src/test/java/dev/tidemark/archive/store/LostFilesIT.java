@@ -55,7 +55,7 @@ class LostFilesIT {
 
     private static ServerProcess start(Path data, String clock) {
         return ServerProcess.start(
-                data, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", clock, "TIDEMARK_ARCHIVE_FILE_BYTES", "none"));
+                data, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", clock, "TIDEMARK_TEST_FILE_BYTES", "none"));
     }
 
     /** The id of a producer decides in which stripe its events stand. */

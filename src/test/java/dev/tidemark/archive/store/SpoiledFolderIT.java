@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveFiles;
-import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;
@@ -59,7 +58,7 @@ class SpoiledFolderIT {
         root = data.archive();
         oldest = ArchiveFiles.file(root, 0);
         files.blocks = true;
-        files.longFiles = new LongFiles(data, stream -> bounds);
+        files.fileBounds = stream -> bounds;
     }
 
     @AfterEach

@@ -38,8 +38,12 @@ public class StreamArchiveIT extends ArchiveContract {
     @Override
     protected ArchiveAppender create() {
         new StreamRecords(root).create(RECORD);
-        Archive archive = new Archive(root, Limits.DEFAULT);
-        archive.writeBlocksWhen(this::writesBlocks);
+        Archive archive = new Archive(root, Limits.DEFAULT) {
+            @Override
+            public boolean writesBlocks() {
+                return StreamArchiveIT.this.writesBlocks();
+            }
+        };
         archives.add(archive);
         return archive.stream(RECORD);
     }

@@ -102,7 +102,7 @@ class ClusterStatusIT {
                 status.getJsonArray("shards").getJsonObject(Shards.home(new StreamName("jobs"), LocalCluster.SHARDS));
         assertEquals(cluster.owner("jobs").name(), home.getString("owner"));
         assertShows(
-                "^cluster harness: settled, format " + StoredFormat.TERMS + "\n\n",
+                "^cluster harness: settled, format " + StoredFormat.newest() + "\n\n",
                 "node-2 +serving +\\d\\S+ +2 +yes: other nodes",
                 "\n5 +node-\\d +\\d+\\.\\ds +\\d");
     }

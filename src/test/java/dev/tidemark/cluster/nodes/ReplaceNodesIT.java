@@ -1,7 +1,6 @@
 package dev.tidemark.cluster.nodes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Trees;
@@ -9,11 +8,9 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
-import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.support.cluster.NodeProcess;
 import dev.tidemark.support.load.Ledger;
-import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -61,8 +58,8 @@ class ReplaceNodesIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.release.format", matches = "9|\\d\\d+")
-    void fromAReleaseThatDrains() throws Exception {
+    @EnabledIfSystemProperty(named = "tidemark.release.jar", matches = ".+")
+    void fromTheLastRelease() throws Exception {
         drainAndReplaceEachNode(Objects.requireNonNull(System.getProperty("tidemark.release.jar")));
     }
 
@@ -81,40 +78,6 @@ class ReplaceNodesIT {
                     assertEquals(200, node.api().get("/health/ready").status());
                     replace(cluster, node);
                 }
-                clients.assertWhole();
-            }
-        }
-        stops.assertClean();
-    }
-
-    @Test
-    @EnabledIfSystemProperty(named = "tidemark.release.format", matches = "6")
-    void fromAReleaseWithoutDrains() throws Exception {
-        try (LocalCluster cluster = newCluster()) {
-            cluster.start(System.getProperty("tidemark.release.jar"));
-            List<NodeProcess> nodes = cluster.nodes();
-            assertTrue(cluster(cluster.api(), "status").err().contains("ask a newer node"));
-            try (ClusterClients clients = new ClusterClients(cluster)) {
-                replace(cluster, nodes.get(0));
-                Api newer = nodes.get(0).api();
-                JsonObject mixed = newer.get("/v1/cluster").json();
-                assertFalse(mixed.getBoolean("complete"), mixed::encode);
-                for (int shard = 0; shard < LocalCluster.SHARDS; shard++) {
-                    // An older owner would call a stream of the Durable Streams protocol missing, and its reader would
-                    // give up.
-                    String stream = "flights-" + shard;
-                    int wanted = cluster.owner(stream).equals(nodes.get(0)) ? 200 : 503;
-                    assertEquals(
-                            wanted, new DurableAt(newer.url(), stream).head().status());
-                }
-                for (NodeProcess old : nodes.subList(1, nodes.size())) {
-                    clients.awaitAppends();
-                    Command refused = cluster(newer, "drain", old.name());
-                    assertEquals(1, refused.exit());
-                    assertTrue(refused.err().contains("stop it with SIGTERM"), refused.err());
-                    replace(cluster, old);
-                }
-                assertTrue(newer.get("/v1/cluster").json().getBoolean("complete"));
                 clients.assertWhole();
             }
         }

@@ -106,7 +106,7 @@ class JournalsIT {
             List<String> lines = assertEnds("5 streams: ", backUp(api)).lines();
             assertTrue(lines.get(0).startsWith("anew (journal of groups): up to "), lines::toString);
             assertTrue(lines.get(1).startsWith("anew: up to "), lines::toString);
-            assertTrue(Files.exists(dir.resolve("backup/cluster/needs-a-newer-version_format-4")));
+            assertTrue(Files.exists(dir.resolve("backup/cluster/needs-a-newer-version_format-12")));
 
             assertEquals(204, api.delete("deleted").status());
             deleteGroups(api, "without");

@@ -50,8 +50,7 @@ class DurableGapsIT {
 
     @Test
     void aDamagedArchiveStopsReaders() throws IOException {
-        Map<String, String> plain = Map.of("TIDEMARK_ARCHIVE_BLOCKS", "false");
-        try (ServerProcess server = ServerProcess.start(dir, plain)) {
+        try (ServerProcess server = ServerProcess.start(dir)) {
             DurableAt stream = new DurableAt(server.url(), "damaged");
             stream.put(TEXT, "before;").expect(201);
             assertEquals(
@@ -62,9 +61,10 @@ class DurableGapsIT {
             Waiting.await().until(() -> server.api().seam("damaged").getLong("live_events") <= 1);
             server.terminate();
         }
+        RollFileBytes.unpack(dir);
         RollFileBytes.flip(RollFileBytes.all(dir).get(0), "victim;");
 
-        try (ServerProcess server = ServerProcess.start(dir, plain)) {
+        try (ServerProcess server = ServerProcess.start(dir)) {
             DurableAt stream = new DurableAt(server.url(), "damaged");
             Reply rest = stream.get("offset=" + assertStops(stream, "before;")).expect(200);
             assertEquals("after;last;", rest.text());

@@ -1,12 +1,9 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.data.DataDirectory;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.server.config.ShardSettings;
-import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.ShardOptions;
-import dev.tidemark.tier.FormatMark;
 import io.vertx.core.Future;
 
 /** Each owner has a new data directory. */
@@ -18,8 +15,6 @@ class ClusterStateIT extends ShardStateContract {
 
     @Override
     Future<ShardState> open(ShardOptions options, long owner, DataDirectory data, StartSteps steps) {
-        FormatGate ofOneShard = new FormatMarks(
-                vertx, format -> FormatMark.write(options.tier().url().open(), format, work.resolve("scratch")));
-        return new TakeOver(machine, options, owner, steps).open(data, false, ofOneShard);
+        return new TakeOver(machine, options, owner, steps).open(data, false);
     }
 }

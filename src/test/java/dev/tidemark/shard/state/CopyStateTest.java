@@ -1,7 +1,6 @@
 package dev.tidemark.shard.state;
 
 import static dev.tidemark.shard.state.CopyState.Flag.BEGUN;
-import static dev.tidemark.shard.state.CopyState.Flag.FIRST_COPY_DUE;
 import static dev.tidemark.shard.state.CopyState.Flag.NEW_RUN;
 import static dev.tidemark.shard.state.CopyState.Flag.RECORDED;
 import static dev.tidemark.shard.state.CopyState.Flag.UNCHECKED;
@@ -55,7 +54,7 @@ class CopyStateTest {
 
     @Test
     void appendsWithoutReplicasNeedARecordInTheTier() {
-        check("none", (state, is) -> state.allowsAppends(), "RECORDED", "FIRST_COPY_DUE");
+        check("none", (state, is) -> state.allowsAppends(), "RECORDED");
     }
 
     @Test
@@ -65,12 +64,6 @@ class CopyStateTest {
 
     @Test
     void aLateCopyIsAwaitedWhileItIsNeeded() {
-        check(
-                "lagging ahead",
-                (state, is) -> state.awaitsLateCopy(is[0], is[1]),
-                "!FIRST_COPY_DUE lagging",
-                "!FIRST_COPY_DUE ahead",
-                "!FIRST_COPY_DUE NEW_RUN");
         check("lagging", (state, is) -> state.delaysAppends(is[0]), "COPY_LATE lagging", "COPY_LATE NEW_RUN");
     }
 
@@ -102,9 +95,7 @@ class CopyStateTest {
                 RECORDED,
                 List.of("!replicated copied", "!replicated RECORDED unsteady"),
                 Flag.VOUCHED,
-                List.of("replicated"),
-                FIRST_COPY_DUE,
-                List.of("FIRST_COPY_DUE !copied"));
+                List.of("replicated"));
         for (Flag flag : Flag.values()) {
             check(
                     "replicated copied unsteady",

@@ -4,13 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.NewEvent;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -196,14 +194,5 @@ abstract class ShardStateContract {
         nextOwner();
         assertTrue(append(shard.streams().find(ORDERS)).ms() >= reservedMs);
         assertEquals(0, shard.metrics().ids().lossMark(), "without a reservation, a loss is suspected");
-    }
-
-    @Test
-    void noOwnerFollowsThatCannotReadAFormatThatWasBegun() throws Exception {
-        put(Map.of());
-        int newer = StoredFormat.newest() + 1;
-        await(state.formats().begin(newer));
-        Exception refused = assertThrows(Exception.class, this::nextOwner);
-        assertTrue(refused.getMessage().contains("has format " + newer), refused::toString);
     }
 }

@@ -1,6 +1,5 @@
 package dev.tidemark.simulation.machine;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.runtime.YieldPoints;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
@@ -45,8 +44,7 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
     private void write(String request, Runnable change) throws IOException {
         machine.beforeWrite();
         reach();
-        boolean beginsTerms = request.endsWith("_format-" + StoredFormat.TERMS);
-        if (request.matches(world.refusedWrites) || (beginsTerms && !world.allowsTerms)) {
+        if (request.matches(world.refusedWrites)) {
             throw new IOException("the tier refuses " + request);
         }
         change.run();

@@ -70,9 +70,6 @@ public final class World {
     /** The same for the names of objects that are read. */
     public String refusedReads = "";
 
-    /** False while a cluster can't begin the copies of its reservations, as beside an older node. */
-    public boolean allowsTerms = true;
-
     /** Unless 0, the upload of a segment fails, and arrives so much later. */
     public long uploadsLateByMs;
 

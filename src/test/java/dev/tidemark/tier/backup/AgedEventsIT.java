@@ -47,7 +47,7 @@ class AgedEventsIT {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aPlainRestoreHasWhatALateLimitHasRemoved(boolean areErasuresFirst) throws IOException {
-        try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", "4MiB")) {
+        try (ServerProcess server = scene.start("TEST_FILE_BYTES", "4MiB")) {
             List<String> ids = days.archive(server.api(), "s", 100, 0);
             scene.backUp(server).succeeded();
             Runnable erasures = () -> {
@@ -79,7 +79,7 @@ class AgedEventsIT {
 
     @Test
     void eventsThatWereCopiedAsBlanksStayHidden() throws IOException {
-        try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", "4MiB")) {
+        try (ServerProcess server = scene.start("TEST_FILE_BYTES", "4MiB")) {
             days.archive(server.api(), "s", 100, 0);
             limit(server, "archive_max_age");
             scene.backUp(server).succeeded();
@@ -90,7 +90,7 @@ class AgedEventsIT {
 
     @Test
     void anOptionDropsTheLimitsAndTheHorizonOfEventMaxAge() throws IOException {
-        try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", "4MiB")) {
+        try (ServerProcess server = scene.start("TEST_FILE_BYTES", "4MiB")) {
             List<String> ids = days.archive(server.api(), "s", 100, 0);
             scene.backUp(server).succeeded();
             erase(server, "--before", ids.get(50));

@@ -37,7 +37,7 @@ record CopyScene(Path dir) {
     /** Settings under which 110 days of ten events make two long files. More names and values may follow. */
     static Map<String, String> settings(String... more) {
         Map<String, String> all =
-                new HashMap<>(Map.of("TIDEMARK_ARCHIVE_FILE_BYTES", "64KiB", "TIDEMARK_ARCHIVE_YOUNG_BYTES", "none"));
+                new HashMap<>(Map.of("TIDEMARK_TEST_FILE_BYTES", "64KiB", "TIDEMARK_ARCHIVE_YOUNG_BYTES", "none"));
         for (int i = 0; i < more.length; i += 2) {
             all.put("TIDEMARK_" + more[i], more[i + 1]);
         }

@@ -83,7 +83,7 @@ class PrunedErasuresIT {
     void prunedEventsStayErased(String setting, String wide, String narrow, String option, String fileBytes)
             throws IOException {
         List<String> ids;
-        try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", fileBytes)) {
+        try (ServerProcess server = scene.start("TEST_FILE_BYTES", fileBytes)) {
             set(server, setting, wide);
             ids = days.archive(server.api(), "s", 120, 0);
             scene.backUp(server).succeeded();
@@ -92,7 +92,7 @@ class PrunedErasuresIT {
             server.terminate();
         }
         for (boolean isRaised : new boolean[] {false, true}) {
-            try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", fileBytes)) {
+            try (ServerProcess server = scene.start("TEST_FILE_BYTES", fileBytes)) {
                 set(server, setting, isRaised ? wide : narrow);
                 scene.backUp(server).succeeded();
             }
@@ -132,7 +132,7 @@ class PrunedErasuresIT {
         try (S3Server s3 = S3Server.start();
                 LocalCluster cluster = LocalCluster.of(scene.dir(), 1)
                         .with(S3Server.LOGIN)
-                        .with(Map.of("TIDEMARK_ARCHIVE_FILE_BYTES", DAILY))
+                        .with(Map.of("TIDEMARK_TEST_FILE_BYTES", DAILY))
                         .with(Map.of("TIDEMARK_TIER_URL", s3.url("erasures"), "TIDEMARK_TIER_MAX_LAG", "1s"))) {
             ServerProcess first = cluster.start(1).get(0);
             set(first, "archive_max_age", "300d");
@@ -154,7 +154,7 @@ class PrunedErasuresIT {
 
     @Test
     void theCommandAndTheLogReportTheRequests() throws IOException {
-        try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", DAILY)) {
+        try (ServerProcess server = scene.start("TEST_FILE_BYTES", DAILY)) {
             set(server, "archive_max_age", "300d");
             List<String> ids = days.archive(server.api(), "s", 120, 0);
             prune(server, "archive_max_age", "30d");

@@ -83,7 +83,7 @@ class RestoredLimitsIT {
     @Test
     void aLimitThatOnlyTheFilesOnDiskExceedLeavesNothingEither(@TempDir Path in) throws IOException {
         CopyScene small = new CopyScene(in);
-        try (ServerProcess server = small.start("ARCHIVE_FILE_BYTES", "none")) {
+        try (ServerProcess server = small.start("TEST_FILE_BYTES", "none")) {
             new PastDays(1).archive(server.api(), "s", 20, 0);
             small.backUp(server).succeeded();
             server.api().put("s", "{\"archive_max_bytes\":\"20KiB\"}");

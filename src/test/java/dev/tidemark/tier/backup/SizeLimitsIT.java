@@ -78,7 +78,7 @@ class SizeLimitsIT {
     @ParameterizedTest
     @CsvSource({"1MiB, 280, 10", "10MiB, 2400, 110"})
     void aNewMachineHasAboutAsManyEventsAsTheOldOne(String limit, int numbers, int firstDays) throws IOException {
-        String[] settings = {"TIER_URL", scene.tierUrl(), "TIER_MAX_LAG", "1s", "ARCHIVE_FILE_BYTES", "4MiB"};
+        String[] settings = {"TIER_URL", scene.tierUrl(), "TIER_MAX_LAG", "1s", "TEST_FILE_BYTES", "4MiB"};
         List<String> before;
         String jar = System.getProperty("tidemark.release.jar", ServerProcess.jar());
         try (ServerProcess server =
@@ -118,7 +118,7 @@ class SizeLimitsIT {
     @ValueSource(strings = {"1MiB", "256KiB", "100KiB"})
     void aRestoreKeepsALongFileFromBeforeTheLimit(String limit) throws IOException {
         List<String> ids;
-        try (ServerProcess server = scene.start("ARCHIVE_FILE_BYTES", "4MiB")) {
+        try (ServerProcess server = scene.start("TEST_FILE_BYTES", "4MiB")) {
             ids = new PastDays(10, 148).archive(server.api(), "s", 120, 0);
             limit(server.api(), "s", limit);
             awaitRetention(server);

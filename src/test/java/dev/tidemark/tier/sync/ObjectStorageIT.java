@@ -140,7 +140,6 @@ class ObjectStorageIT {
                 "TIDEMARK_TIER_URL", "file://" + tier,
                 "TIDEMARK_TIER_MAX_LAG", "1s",
                 "TIDEMARK_TIER_REQUIRED", "true",
-                "TIDEMARK_ARCHIVE_BLOCKS", "false",
                 "TIDEMARK_STREAMS_DEFAULTS_ROLL", "hourly",
                 "TIDEMARK_TEST_CLOCK_OFFSET", "-3h"));
         try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
@@ -154,11 +153,12 @@ class ObjectStorageIT {
             assertEquals(
                     201,
                     server.api().put(BUSY, "{\"archive_max_bytes\":\"1MiB\"}").status());
-            // Too much for the disk, but not for the tier, which packs it.
+            // Events of this size get no block. So they are too much for the disk, but not for the tier, which packs
+            // them.
             assertEquals(
                     201,
                     server.api()
-                            .append(BUSY, Collections.nCopies(BATCH, "\"" + "x".repeat(10_000) + "\""))
+                            .append(BUSY, Collections.nCopies(7, "\"" + "x".repeat(300_000) + "\""))
                             .status());
             server.kill();
         }
@@ -174,7 +174,7 @@ class ObjectStorageIT {
             Files.move(dir.resolve("away"), tier);
             Waiting.await().ignoreExceptions().untilAsserted(() -> {
                 assertEquals(1, files());
-                assertEquals(BATCH + 1, ids(server.api()).size());
+                assertEquals(8, ids(server.api()).size());
                 assertEquals(List.of(), new DirectoryStore(tier).list("s/gone/", "", 10));
                 assertFalse(Files.exists(dir.resolve("data/archive/gone")));
             });

@@ -53,7 +53,7 @@ public final class ClaimCommands {
                         // LASTID moves the group.
                         answer.client.must(Right.MANAGE, id.stream());
                     }
-                    return groups.claim(id, claim).map(entries::shown);
+                    return groups.claim(id, claim);
                 })),
                 claimed ->
                         events(new LongReply(answer), claimed, listed.justIds).write());
@@ -157,20 +157,19 @@ public final class ClaimCommands {
         Future<Claimed> claim = group.parseAndCall(id -> {
             String consumer = GroupCommands.consumer(request, CONSUMER);
             return groups.claim(
-                            id,
-                            new Claim(
-                                    Claim.Kind.ANY,
-                                    consumer,
-                                    List.of(),
-                                    from,
-                                    max,
-                                    bytesMax,
-                                    idleMsMin,
-                                    !justIds,
-                                    /* deliveries= */ null,
-                                    /* givenMs= */ null,
-                                    /* position= */ null))
-                    .map(entries::shown);
+                    id,
+                    new Claim(
+                            Claim.Kind.ANY,
+                            consumer,
+                            List.of(),
+                            from,
+                            max,
+                            bytesMax,
+                            idleMsMin,
+                            !justIds,
+                            /* deliveries= */ null,
+                            /* givenMs= */ null,
+                            /* position= */ null));
         });
         return answer.then(group.orNoGroup(claim), claimed -> {
             LongReply reply = new LongReply(answer).add(out -> out.array(3).id(claimed.next()));

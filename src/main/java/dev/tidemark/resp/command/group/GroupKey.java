@@ -181,13 +181,11 @@ final class GroupKey {
                 /* deliveries= */ null,
                 /* givenMs= */ null,
                 /* position= */ null);
-        return group.call(named -> groups.claim(named, own))
-                .map(reader.entries::shown)
-                .map(claimed -> {
-                    events = claimed.events();
-                    gone = claimed.gone();
-                    return false;
-                });
+        return group.call(named -> groups.claim(named, own)).map(claimed -> {
+            events = claimed.events();
+            gone = claimed.gone();
+            return false;
+        });
     }
 
     /** Waits without taking anything. The result is true if there may be something to take. */

@@ -77,7 +77,7 @@ final class IdleEntries {
                     /* position= */ null);
             return ids.isEmpty()
                     ? Future.succeededFuture(List.of())
-                    : groups.claim(group, claim).map(reader.entries()::shown).map(Claimed::events);
+                    : groups.claim(group, claim).map(Claimed::events);
         });
     }
 

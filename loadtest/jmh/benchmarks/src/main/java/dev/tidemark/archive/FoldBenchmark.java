@@ -40,7 +40,6 @@ public class FoldBenchmark {
         directory = new TemporaryDirectory();
         new StreamRecords(directory.path()).create(SampleArchive.RECORD);
         archive = new Archive(directory.path(), Limits.DEFAULT);
-        archive.writeBlocksWhen(() -> true);
         stream = archive.stream(SampleArchive.RECORD);
         while (folded < files) {
             Position unused = oneEvent();
