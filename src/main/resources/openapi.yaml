@@ -1039,7 +1039,7 @@ paths:
           schema: {type: string}
         - name: format
           in: query
-          description: The newest format of stored data that the client reads. From 3 on, compressed blocks come as they are stored.
+          description: The newest format of stored data that the client reads. A format below 12 gets 409.
           schema: {type: integer, minimum: 1, maximum: 1000000, default: 1}
         - $ref: '#/components/parameters/member'
         - $ref: '#/components/parameters/journal'
@@ -1351,7 +1351,7 @@ paths:
       summary: Schedule held events for later
       description: |
         The delivery doesn't count, and the events take no place in `max_pending` until they are due. Their key or ordered group waits.
-        Refused while a cluster has older nodes. Only for the holder. Needs `consume`.
+        Only for the holder. Needs `consume`.
       requestBody:
         required: true
         content:
@@ -3076,7 +3076,7 @@ components:
       properties:
         name: {type: string}
         complete:
-          description: False if Redis, object storage or a node hasn't responded, or if a node is too old to report.
+          description: False if Redis, object storage or a node hasn't responded.
           type: boolean
         settled:
           description: True if each shard has its owner and its archives, and none is to move.
@@ -3110,7 +3110,7 @@ components:
           description: Its address for clients.
           type: [string, 'null']
         version:
-          description: Null if the node doesn't respond, or is too old to report.
+          description: Null if the node doesn't respond.
           type: [string, 'null']
         reads_format:
           description: The newest format that it reads.

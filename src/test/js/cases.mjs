@@ -791,36 +791,6 @@ export async function aHandlerThatHangsFailsAtItsLimit({ appendAll, consume, gro
   same((await group(stream, 'g', direct).pending({ dead: true })).events.map(letter => letter.last_failure), ['the handler took longer than 50 ms']);
 }
 
-export async function aWorkerFallsBackForAnOlderServer({ appendAll, consume, group }, stream, { direct }) {
-  await appendAll(stream, numbers(2), direct);
-  const older = async (fetch, address, request) => {
-    const parameter = /reason|untried/.exec(request.body)?.[0];
-    if (!parameter && !address.pathname.endsWith('/leave')) return fetch(address, request);
-    return Response.json({ parameter, retryable: false }, { status: parameter ? 400 : 404 });
-  };
-  const warnings = await warningsOf(() => replacing(globalThis, 'fetch', older, () => {
-    const worker = consume(stream, 'g', () => Promise.reject(new Error('no')), { ...direct, max: 2, onFailed: () => worker.close() });
-    return worker.done;
-  }));
-  same(warnings, [`this older server counts a delivery for 1 untried events of '${stream}'`]);
-  same((await group(stream, 'g', direct).pending()).events.map(event => event.state === 'held'), [false, false]);
-}
-
-export async function anOlderNodeGetsAReleaseForAPostponement({ append, consume, group, Postponement }, stream, { direct }) {
-  await append(stream, 1, direct);
-  const older = async (fetch, address, request) => (
-    address.pathname.endsWith('/postpone') ? Response.json({ retryable: false }, { status: 409 }) : fetch(address, request));
-  const warnings = await warningsOf(() => replacing(globalThis, 'fetch', older, () => {
-    const worker = consume(stream, 'g', () => {
-      worker.close();
-      throw new Postponement('30d');
-    }, direct);
-    return worker.done;
-  }));
-  const [{ state, due_in_ms: dueInMs }] = (await group(stream, 'g', direct).pending()).events;
-  same([warnings.length, state, Math.round(dueInMs / 86_400_000)], [1, 'delayed', 7]);
-}
-
 export async function aMistypedPathWarns({ append, consume }, stream, { direct }) {
   await append(stream, 1, direct);
   const warnings = await warningsOf(() => {

@@ -30,8 +30,6 @@ LAPSED = (
     "event %s of %s wasn't extended within ack_wait, so another worker may have got it too;"
     " the server was unreachable, or a handler has blocked the event loop or the interpreter"
 )
-NOT_POSTPONED = "%s: this older server can't postpone, so %s is released for at most 7 days, and its delivery counts"
-RELEASE_MS_MAX = 7 * 86_400_000
 UNITS_S = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
 
 # True within `consume`, and thus in its handlers, and in a signal handler that interrupts it.
@@ -295,8 +293,7 @@ class Worker:
         if failure is None:
             self._done.add(event.id)
         elif isinstance(failure, Postponement):
-            delay_ms = math.ceil(failure.seconds * 1000)
-            self._failed = "postpone", {"ids": [event.id], "delay_ms": delay_ms, "give_up_rest": give_up_rest}
+            self._failed = "postpone", {"ids": [event.id], "delay": f"{math.ceil(failure.seconds * 1000)}ms"}
         elif isinstance(failure, Rejection):
             self._failed = "reject", {"ids": [event.id], "reason": reason_of(str(failure))}
         else:
@@ -306,31 +303,10 @@ class Worker:
     async def _report(self) -> None:
         """Acknowledges first, because a release may return all other events too."""
         await self.acknowledge()
-        if self._failed and self._failed[0] == "postpone":
-            self._failed = await self._postpone(**self._failed[1])
         if self._failed:
             verb, fields = self._failed
-            try:
-                await self._post(verb, **fields)
-            except TidemarkError as error:
-                if error.problem.get("parameter") not in ("reason", "rest_untried"):
-                    raise
-                older = {name: fields[name] for name in ("ids", "delay") if name in fields}
-                await self._post(verb, **older)
-                if fields.get("rest_untried"):
-                    await self._release_held()
+            await self._post(verb, **fields)
             self._failed = None
-
-    async def _postpone(self, ids: list[str], delay_ms: int, give_up_rest: bool) -> tuple[str, Json] | None:
-        """Returns the release that an older server needs instead."""
-        try:
-            await self._post("postpone", ids=ids, delay=f"{delay_ms}ms")
-        except TidemarkError as error:
-            if error.status != 409 and not (error.status == 404 and "a group has take" in str(error)):
-                raise
-            log.warning(NOT_POSTPONED, self._label, ids[0])
-            return "release", {"ids": ids, "delay": f"{min(delay_ms, RELEASE_MS_MAX)}ms", "rest_untried": give_up_rest}
-        return None
 
     async def acknowledge(self, watch: Watch | None = None) -> None:
         if ids := list(self._done):
@@ -354,18 +330,13 @@ class Worker:
     async def _leave(self, forget: bool) -> None:
         """Returns the events that no handler has got, without counting their delivery."""
         await self._report()
-        try:
-            await self._post("leave", forget=forget)
-        except NotFound:
-            if count := await self._release_held():
-                log.warning("%s: this older server counts a delivery for %d untried events", self._label, count)
+        await self._post("leave", forget=forget)
 
-    async def _release_held(self) -> int:
+    async def _release_held(self) -> None:
         params = {"consumer": self._consumer, "limit": 10_000}
         pending = await self._connection.once("GET", target_of(f"{self._path}/pending", params), self._watch)
         if ids := [event["id"] for event in pending["events"] if event["state"] == "held"]:
             await self._post("release", ids=ids, delay="0s")
-        return len(ids)
 
     async def _close(self) -> None:
         self._watch = Watch()

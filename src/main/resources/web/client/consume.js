@@ -15,8 +15,6 @@ const EXTEND_MS_MAX = 1_000;
 const REASON_BYTES_MAX = 200;
 /** A worker that holds no event waits this long for the server when it closes. */
 const LEAVE_MS = 2_000;
-/** Fields of a release that older servers refuse. */
-const NEWER_FIELDS = ['reason', 'untried', 'rest_untried'];
 /** Ends a waiting take at `renewToken`. */
 const RENEWED = new Error('the token was renewed');
 /** @type {Record<string, number>} */
@@ -124,29 +122,11 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
 
   /**
    * @param {{id: string}[]} events
-   * @param {string | undefined} delay
-   * @param {Api.ReleaseOptions} how dropped for an older server
+   * @param {Api.ReleaseOptions} how
+   * @param {string} [delay]
    */
-  async function release(events, delay, how) {
-    if (events.length === 0) return;
-    const ids = events.map(event => event.id);
-    await verbs.release(consumer, ids, how.untried ? undefined : delay, how).catch(failure => {
-      if (!NEWER_FIELDS.includes(failure.parameter)) throw failure;
-      if (how.untried) console.warn(`this older server counts a delivery for ${ids.length} untried events of '${stream}'`);
-      return verbs.release(consumer, ids, delay);
-    });
-  }
-
-  /**
-   * @param {Api.Delivery} event
-   * @param {number} delayMs
-   */
-  async function postpone(event, delayMs) {
-    await verbs.postpone(consumer, [event.id], `${delayMs}ms`).catch(failure => {
-      if (failure.status !== 409 && !(failure.status === 404 && failure.message.includes('a group has take'))) throw failure;
-      console.warn(`this older server can't postpone, so ${event.id} of '${stream}' is released for at most 7 days, and its delivery counts`);
-      return release([event], `${Math.min(delayMs, 7 * UNITS_MS.d)}ms`, { restUntried: ordered || undefined });
-    });
+  async function release(events, how, delay) {
+    if (events.length > 0) await verbs.release(consumer, events.map(event => event.id), delay, how);
   }
 
   /**
@@ -159,7 +139,8 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
     if (mayHoldUnseen) {
       await acknowledge(held);
       const { events } = await verbs.pending({ consumer, limit: 10_000 });
-      await release(events.filter(event => event.state === 'held'), '0s', mayInherit ? {} : { untried: true });
+      const open = events.filter(event => event.state === 'held');
+      await (mayInherit ? release(open, {}, '0s') : release(open, { untried: true }));
       mayInherit = false;
     }
     mayHoldUnseen = hasTaken = true;
@@ -211,8 +192,8 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
       report = async () => {
         await acknowledge(held);
         if (failure instanceof Rejection) await verbs.reject(consumer, [event.id], reason);
-        else if (failure instanceof Postponement) await postpone(event, failure.delayMs);
-        else await release([event], undefined, { reason: reason || undefined, restUntried: ordered || undefined });
+        else if (failure instanceof Postponement) await verbs.postpone(consumer, [event.id], `${failure.delayMs}ms`);
+        else await release([event], { reason: reason || undefined, restUntried: ordered || undefined });
         drop();
         await extend(held);
       };
@@ -230,7 +211,7 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
     await report?.();
     await acknowledge(held);
     const signal = held.open.length === 0 ? AbortSignal.timeout(LEAVE_MS) : undefined;
-    await verbs.leave(consumer, { forget: options.consumer === undefined, signal }).catch(() => release(held.open, '0s', { untried: true }));
+    await verbs.leave(consumer, { forget: options.consumer === undefined, signal }).catch(() => release(held.open, { untried: true }));
   }
 
   async function work() {

@@ -27,13 +27,8 @@ export async function* listStreams(given) {
     throw errorOf('unavailable', `the list lacks the streams of unreachable shards: ${page.missing_shards}`, { retryable: true });
   };
   do {
-    const page = await retrying(nextPage, options).catch(failure => {
-      if (failure?.parameter !== 'prefix') throw failure;
-      // An older server can only list all.
-      query.prefix = undefined;
-      return retrying(nextPage, options);
-    });
-    yield* page.streams.filter((/** @type {Api.StreamInfo} */ { stream }) => stream.startsWith(prefix));
+    const page = await retrying(nextPage, options);
+    yield* page.streams;
     query.after = page.next;
   } while (query.after);
 }

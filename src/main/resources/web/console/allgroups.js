@@ -60,7 +60,7 @@ export class GroupsScreen {
     const isAll = !limits && complete && unavailable.length === 0 && !next && !after && !prefix;
     const none = !isAll ? 'No such group was found here.' : trouble ? 'No group is in trouble.' : 'There is no consumer group yet.';
     return html`<div class="groups all">
-      ${complete ? nothing : html`<p class="trouble" role="alert">Groups may be missing here: a node of the cluster is unreachable, or has an older version.</p>`}
+      ${complete ? nothing : html`<p class="trouble" role="alert">Groups may be missing here: a node of the cluster is unreachable.</p>`}
       ${unavailable.map(({ stream, detail }) => html`<p class="trouble"><a href=${link({ stream })}>${visibleName(stream)}</a>: ${detail}</p>`)}
       ${groups.length === 0 ? html`<p class="empty">${none} ${limits}</p>` : table(groups)}
       ${pager('from', next, 'Next')}

@@ -135,7 +135,7 @@ export class Chart {
       pause = counts.exact && seam.appended <= FEW_EVENTS ? PAUSE_MS : LONG_PAUSE_MS;
     } catch (failure) {
       const { status, message } = /** @type {Error & {status?: number}} */ (failure);
-      // In a cluster, the stream may belong to an older node, which has no counts.
+      // The page itself reports a stream that doesn't exist.
       this.#said = status === NOT_FOUND ? '' : `The events couldn’t be counted: ${message}`;
       pause = 3 * PAUSE_MS;
     }

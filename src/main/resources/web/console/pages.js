@@ -4,7 +4,6 @@ import { read, streamPath } from './api.js';
 import { rankOf } from './ids.js';
 import { endOf } from './json.js';
 import { pace } from './pace.js';
-import { forOlderNode } from './query.js';
 
 /** Most events in the list. */
 export const ROWS = 400;
@@ -27,8 +26,6 @@ export class Pages {
   looked = 0;
   /** Those of them that were left out with a value of another type. */
   incomparable = 0;
-  /** True once a node has refused the filter because it has an older version. */
-  metOlderNode = false;
   /** @type {number | undefined} the time that a search has reached */
   at;
   /** @type {string | undefined} the stream's end, if the range begins there */
@@ -101,20 +98,9 @@ export class Pages {
 
   async #ask(route, query, visit) {
     const parameters = new URLSearchParams({ ...query, ...(this.filter && { filter: this.filter }) });
-    try {
-      const page = await pageOf((await read(visit, streamPath(this.stream, `${route}?${parameters}`))).text());
-      visit.signal.throwIfAborted();
-      return page;
-    } catch (failure) {
-      if (failure.message.includes('the functions are contains, starts_with')) {
-        this.metOlderNode = true;
-        if (forOlderNode(this.filter) !== this.filter) {
-          this.filter = forOlderNode(this.filter);
-          return this.#ask(route, query, visit);
-        }
-      }
-      throw failure;
-    }
+    const page = await pageOf((await read(visit, streamPath(this.stream, `${route}?${parameters}`))).text());
+    visit.signal.throwIfAborted();
+    return page;
   }
 }
 

@@ -35,29 +35,6 @@ export function filterOf(search, place = {}) {
 }
 
 /**
- * A filter for a node of the cluster that doesn't know `has_text` yet. It finds only the usual escapes.
- *
- * @param {string} filter
- */
-export function forOlderNode(filter) {
-  // Strings are matched too, so that nothing inside them is replaced.
-  const parts = /has_text\(@, ("(?:[^"\\]|\\.)*")\)|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/g;
-  return filter.replace(parts, (part, text) => (text ? anySpelling(JSON.parse(text)) : part));
-}
-
-/**
- * The condition that a payload has a text. JSON escapes backslashes, and many writers also escape all that isn't ASCII.
- *
- * @param {string} text
- */
-function anySpelling(text) {
-  const escaped = text.replaceAll('\\', '\\\\');
-  const ascii = escaped.replace(/[\u0080-\uffff]/g, unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
-  const conditions = [...new Set([text, escaped, ascii])].map(spelling => `contains(text(@), ${JSON.stringify(spelling)})`);
-  return conditions.length === 1 ? conditions.join('') : `(${conditions.join(' || ')})`;
-}
-
-/**
  * The condition that a value is the same as this one; null if a filter can't say so.
  *
  * @param {{kind: string, text: string, path: import('./json.js').Path | null}} value its text stays as it was written

@@ -105,7 +105,7 @@ export class Search {
 
   /** Says how far the search has come, and what it may have missed. */
   get report() {
-    const { backwards, looked, at, complete, incomparable, metOlderNode } = this.pages;
+    const { backwards, looked, at, complete, incomparable } = this.pages;
     const way = backwards ? 'back' : 'up';
     const end = `, ${way} to the stream’s ${backwards ? 'beginning' : 'end'}`;
     const reached = this.state === 'ended' && complete ? end : at === undefined ? '' : `, ${way} to ${dateTime(at)}`;
@@ -124,7 +124,6 @@ export class Search {
     const remarks = [
       !complete && this.pages.cause,
       incomparable > 0 && `The filter skipped ${events(incomparable)} with a value of another type.`,
-      metOlderNode && 'A node has an older version, so escaped text may be missed.',
       (this.#hasFinish || this.#finishHasArrived) && 'The last row is the stream’s finish.',
     ];
     return [sentence + gaps, ...remarks].filter(Boolean).join(' ');

@@ -113,12 +113,9 @@ function mistake({ failure, pages }) {
   const at = (failure?.problem?.position ?? 1) - 1;
   const before = (at > AROUND ? '…' : '') + characters.slice(Math.max(0, at - AROUND), at).join('');
   const behind = characters.slice(at + 1, at + AROUND).join('') + (characters.length > at + AROUND ? '…' : '');
-  const advice = pages.metOlderNode
-    ? 'A node of this stream has an older version, which can’t ignore case.'
-    : 'To search for a text that begins like a filter, put it in quotes.';
   return html`<div class="mistake" role="alert">
     <code>${before}<mark>${characters[at] ?? ' '}</mark>${behind}</code>
     <p class="trouble">${failure?.message}</p>
-    <p>${advice}</p>
+    <p>To search for a text that begins like a filter, put it in quotes.</p>
   </div>`;
 }

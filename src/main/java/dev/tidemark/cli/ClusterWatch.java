@@ -42,12 +42,6 @@ final class ClusterWatch {
     private Buffer call(String method, String... path) {
         try (InputStream response = client.call(method, Map.of(), path)) {
             return Buffer.buffer(response.readAllBytes());
-        } catch (TidemarkException refused) {
-            if (refused.status() == 404 && refused.detail().startsWith("there is nothing at")) {
-                throw CommandFailure.refused(
-                        client + " has a version without this command; ask a newer node with --url");
-            }
-            throw refused;
         } catch (IOException e) {
             throw CommandFailure.notReachable(CommandFailure.lost(client.toString(), e));
         }

@@ -83,15 +83,14 @@ record HttpBackupSource(TidemarkClient client, AtomicLong lastRunMs) implements 
         }
     }
 
-    /** Calls a route for a journal; null if there is none. An older server refuses the parameter. */
+    /** Calls a route for a journal; null if there is none. */
     @Nullable
     InputStream ofJournal(String method, StreamName journal, int member, String route) {
         Map<String, String> query = query(journal, member);
         try {
             return client.call(method, query, "streams", journal.owner().value(), route);
         } catch (TidemarkException refused) {
-            if (refused.status() == 404
-                    || (refused.status() == 400 && query.containsKey(String.valueOf(refused.field("parameter"))))) {
+            if (refused.status() == 404) {
                 return null;
             }
             throw refused;
@@ -106,18 +105,7 @@ record HttpBackupSource(TidemarkClient client, AtomicLong lastRunMs) implements 
             query.put("after", part.id().generation().idText(after));
         }
         query.put("format", Integer.toString(StoredFormat.newest()));
-        return translatingErrors(() -> {
-            try {
-                return client.call("GET", query, "streams", stream, "segment");
-            } catch (TidemarkException refused) {
-                if (refused.status() != 400) {
-                    throw refused;
-                }
-                // A server without blocks doesn't know the parameter.
-                query.remove("format");
-                return client.call("GET", query, "streams", stream, "segment");
-            }
-        });
+        return translatingErrors(() -> client.call("GET", query, "streams", stream, "segment"));
     }
 
     @Override

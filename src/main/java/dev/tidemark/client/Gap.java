@@ -24,16 +24,6 @@ public record Gap(
     /** The {@link #member} of a gap in the whole stream. */
     public static final int NO_MEMBER = -1;
 
-    /** Creates a gap in the whole stream. */
-    public Gap(@Nullable String from, @Nullable String to, String reason, @Nullable String earliest, long events) {
-        this(from, to, reason, earliest, events, NO_MEMBER);
-    }
-
-    /** Creates a gap of unknown size in the whole stream. */
-    public Gap(@Nullable String from, @Nullable String to, String reason, @Nullable String earliest) {
-        this(from, to, reason, earliest, 0);
-    }
-
     static Gap of(JsonFields fields) {
         return new Gap(
                 fields.text("from"),

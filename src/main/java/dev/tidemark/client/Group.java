@@ -27,12 +27,7 @@ public final class Group {
      * @param more true if a filter hasn't reached the stream's end yet, so that the next take may find events at once
      * @param finished true if the stream is finished, and the group has nothing left to deliver and nothing pending. Such a take doesn't wait
      */
-    public record Taken(List<Event> events, List<Gap> gaps, boolean more, boolean finished) {
-        /** Creates a response for a stream that isn't finished. */
-        public Taken(List<Event> events, List<Gap> gaps, boolean more) {
-            this(events, gaps, more, false);
-        }
-    }
+    public record Taken(List<Event> events, List<Gap> gaps, boolean more, boolean finished) {}
 
     /**
      * The result of an operation on pending events or dead letters. If a response is lost, the retry may find that the first try has done the work, and report

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * Thrown by a {@link Handler} for an event whose time hasn't come, as after a rate limit. The event is delivered again after the delay. This isn't a failure,
- * and the delivery doesn't count. An older server gets a release instead, which counts, and lasts at most 7 days.
+ * and the delivery doesn't count.
  */
 public final class Postponement extends RuntimeException {
     private static final long serialVersionUID = 1L;

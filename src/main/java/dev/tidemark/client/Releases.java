@@ -7,14 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Releases a worker's events to its group, with one try. An older server that knows neither reasons nor untried events gets a plain release, which counts as a
- * delivery. Thread-safe.
+ * Releases a worker's events to its group, with one try.  Thread-safe.
  */
 final class Releases {
     /** Time limit for leaving the group, so that a hanging server doesn't hold up a worker's stop for long. */
     private static final Duration LEAVE_WITHIN = Duration.ofSeconds(5);
-
-    private static final Duration DELAY_MAX = Duration.ofDays(7);
 
     private final Group group;
     private final String consumer;
@@ -36,64 +33,24 @@ final class Releases {
         if (why instanceof Rejection rejection) {
             return group.reject(consumer, id, rejection.reason()).count() > 0;
         }
-        Map<String, Object> plain = new HashMap<>(Map.of("consumer", consumer, "ids", id));
         if (why instanceof Postponement postponement) {
-            if (postpone(id, postponement.delay())) {
-                return false;
-            }
-            plain.put("delay", Math.min(postponement.delay().toMillis(), DELAY_MAX.toMillis()) + "ms");
-        } else if (atOnce) {
-            plain.put("delay", "0ms");
-        }
-        Map<String, Object> full = new HashMap<>(plain);
-        full.put("reason", Reasons.of(why));
-        if ("true".equals(settings.get("ordered"))) {
-            full.put("rest_untried", true);
-        }
-        try {
-            return group.release(full).number("dead", 0) > 0;
-        } catch (TidemarkException e) {
-            if (!e.refuses("reason", "rest_untried")) {
-                throw e;
-            }
-            return group.release(plain).number("count", 0) > 0
-                    && Long.toString(event.deliveries()).equals(settings.get("max_deliveries"));
-        }
-    }
-
-    /** Postpones events. Returns false if the server, or a node of its cluster, is too old for that. */
-    private boolean postpone(List<String> ids, Duration delay) {
-        try {
-            var unused = group.postpone(consumer, ids, delay);
-            return true;
-        } catch (TidemarkException e) {
-            if (e.status() != 409 && !(e.status() == 404 && e.detail().contains("a group has take"))) {
-                throw e;
-            }
-            System.getLogger(Worker.class.getName())
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "this older server can't postpone, so " + ids.get(0)
-                                    + " is released for at most 7 days, and its delivery counts");
+            var unused = group.postpone(consumer, id, postponement.delay());
             return false;
         }
+        Map<String, Object> fields = new HashMap<>(Map.of("consumer", consumer, "ids", id, "reason", Reasons.of(why)));
+        if (atOnce) {
+            fields.put("delay", "0ms");
+        }
+        if ("true".equals(settings.get("ordered"))) {
+            fields.put("rest_untried", true);
+        }
+        return group.release(fields).number("dead", 0) > 0;
     }
 
     /** Releases events that no handler has received. */
     void untried(List<String> ids) {
-        try {
-            if (!ids.isEmpty()) {
-                var unused = group.releaseUntried(consumer, ids);
-            }
-        } catch (TidemarkException e) {
-            if (!e.refuses("untried")) {
-                throw e;
-            }
-            System.getLogger(Worker.class.getName())
-                    .log(
-                            System.Logger.Level.WARNING,
-                            "this older server counts a delivery for " + ids.size() + " untried events");
-            counted(ids);
+        if (!ids.isEmpty()) {
+            var unused = group.releaseUntried(consumer, ids);
         }
     }
 

@@ -23,15 +23,6 @@ public record Tail(
         List<Integer> missingMembers,
         @Nullable String next,
         List<Gap> gaps) {
-    /** Creates a tail that was read without a filter. */
-    public Tail(List<Event> events, boolean complete, String cursor, List<Integer> missingMembers) {
-        this(events, complete, cursor, missingMembers, null, List.of());
-    }
-
-    /** Creates a tail in which no member is missing. */
-    public Tail(List<Event> events, boolean complete, String cursor) {
-        this(events, complete, cursor, List.of());
-    }
 
     static Tail of(JsonFields fields) {
         return new Tail(

@@ -144,7 +144,7 @@ final class TailChoice {
             events[i] = EventHead.rewritten(payloads.getOrDefault(key.id, new byte[0]), cursor, key.id > frontier);
             lack(floors, key);
         }
-        return new Tail(List.of(events), complete && hasAll, end, missing);
+        return new Tail(List.of(events), complete && hasAll, end, missing, null, List.of());
     }
 
     private static void lack(long[] floors, Key key) {

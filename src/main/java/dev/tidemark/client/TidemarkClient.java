@@ -467,16 +467,8 @@ public final class TidemarkClient implements AutoCloseable {
      * @throws TidemarkException also while the list is read; {@code incomplete} if a part of a cluster stays unreachable
      */
     public Stream<ListedStream> streams(String prefix) {
-        try {
-            return Pages.of(
-                    after -> retryPolicy.call(within -> listPage(prefix, after, within)), "streams", ListedStream::new);
-        } catch (TidemarkException e) {
-            if (prefix.isEmpty() || !e.refuses("prefix")) {
-                throw e;
-            }
-            // An older server lists only all streams.
-            return streams("").filter(stream -> stream.name().startsWith(prefix));
-        }
+        return Pages.of(
+                after -> retryPolicy.call(within -> listPage(prefix, after, within)), "streams", ListedStream::new);
     }
 
     private JsonFields listPage(String prefix, @Nullable String after, Duration within) {

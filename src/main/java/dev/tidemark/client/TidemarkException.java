@@ -4,7 +4,6 @@ import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.NetworkRules;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -244,11 +243,6 @@ public final class TidemarkException extends RuntimeException {
     /** After {@link TidemarkClient#appendMany}: the acknowledgements of the streams that aren't among {@link #failedStreams}. */
     public Map<String, Appended> appendedStreams() {
         return appendedStreams == null ? Map.of() : appendedStreams;
-    }
-
-    /** True if the server has refused one of these parameters or fields. */
-    boolean refuses(String... parameters) {
-        return status == 400 && Arrays.asList(parameters).contains(field("parameter"));
     }
 
     /** HTTP status of the response; 0 if there was none. */

@@ -116,7 +116,7 @@ class DirectIT {
     @Test
     void anOrdinaryStreamTakesOneRequest() {
         home.answer(request -> Answer.json(200, MERGED));
-        assertEquals(new Tail(List.of(), true, "merged"), client.tail("s", 2));
+        assertEquals(new Tail(List.of(), true, "merged", List.of(), null, List.of()), client.tail("s", 2));
         assertEquals(1, home.requests().size());
     }
 

@@ -110,7 +110,7 @@ class EventReaderIT {
         assertEquals(
                 TidemarkException.INCOMPLETE,
                 assertThrows(TidemarkException.class, reader::hasNext).type());
-        assertEquals(List.of(new Gap("EVTa", "EVTb", "lost", null, 7)), gaps);
+        assertEquals(List.of(new Gap("EVTa", "EVTb", "lost", null, 7, Gap.NO_MEMBER)), gaps);
     }
 
     @Test
@@ -179,7 +179,7 @@ class EventReaderIT {
                 .map(Event::id)
                 .toList();
         assertEquals(List.of("EVT1", "EVT2"), ids);
-        assertEquals(List.of(new Gap("EVTa", "EVTb", "lost", null, 7)), gaps);
+        assertEquals(List.of(new Gap("EVTa", "EVTb", "lost", null, 7, Gap.NO_MEMBER)), gaps);
     }
 
     @Test

@@ -102,9 +102,7 @@ class JavaScriptIT {
             "aClosedWorkerLeavesNoTrace",
             "onlyTheBadEventDiesAndSaysWhy",
             "aHandlerThatHangsFailsAtItsLimit",
-            "aWorkerFallsBackForAnOlderServer",
             "aMistypedPathWarns",
-            "anOlderNodeGetsAReleaseForAPostponement",
             "handlersRunSideBySideAndEndAsOne",
             "aWorkerWarnsWhenItCouldNotExtend");
     private static final List<String> IN_A_BROWSER = List.of(

@@ -8,23 +8,20 @@ import dev.tidemark.cli.FakeServer;
 import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.Waiting;
-import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Refusals that the client gets over: an expired token, and the fields that an older server lacks. */
+/** Refusals that the client gets over, such as an expired token. */
 @Timeout(Waiting.TEST_DEADLINE_S)
 class RefusalsIT {
     private static final Answer EXPIRED = Answer.problem(401, "\"title\":\"Unauthorized\"");
@@ -32,10 +29,6 @@ class RefusalsIT {
 
     private static Answer json(String body) {
         return Answer.json(200, body.replace('\'', '"'));
-    }
-
-    private static Answer unknown(String field) {
-        return Answer.problem(400, "\"parameter\":\"" + field + "\"");
     }
 
     @Test
@@ -85,13 +78,12 @@ class RefusalsIT {
     }
 
     @Test
-    void aListWalksThePagesOfAServerWithoutPrefixes() {
+    void aListWalksItsPages() {
         try (FakeServer server = new FakeServer()) {
             server.answer(request -> switch (request.uri()) {
-                case "/v1/streams" -> json("{'streams':[{'stream':'a'},{'stream':'b1'}],'next':'b1'}");
-                case "/v1/streams?after=b1" -> json("{'streams':[],'next':'b2'}");
-                case "/v1/streams?after=b2" -> json("{'streams':[{'stream':'b3'}],'next':null}");
-                default -> unknown("prefix");
+                case "/v1/streams?prefix=b" -> json("{'streams':[{'stream':'b1'}],'next':'b1'}");
+                case "/v1/streams?prefix=b&after=b1" -> json("{'streams':[],'next':'b2'}");
+                default -> json("{'streams':[{'stream':'b3'}],'next':null}");
             });
             TidemarkClient client = TidemarkClient.builder(server.url())
                     .retryIf(failed -> false)
@@ -106,42 +98,6 @@ class RefusalsIT {
                     assertThrows(TidemarkException.class, () -> client.streams(""))
                             .type());
         }
-    }
-
-    @Test
-    void aWorkerFallsBackToPlainReleases() {
-        List<String> released = new CopyOnWriteArrayList<>();
-        List<String> warnings = new CopyOnWriteArrayList<>();
-        Logger log = Logger.getLogger(Worker.class.getName());
-        log.setFilter(record -> warnings.add(record.getMessage()));
-        try (FakeServer server = new FakeServer()) {
-            server.answer(request -> {
-                JsonObject body = new JsonObject(request.body());
-                if (body.containsKey("reason") || body.containsKey("untried")) {
-                    return unknown(body.containsKey("reason") ? "reason" : "untried");
-                }
-                if (request.uri().endsWith("/release")) {
-                    released.add(body.getJsonArray("ids").getString(0));
-                }
-                return switch (request.uri().replaceFirst(".*/", "")) {
-                    case "g" -> json("{'settings':{}}");
-                    case "take" ->
-                        json("{'events':[{'id':'a','cursor':'a','data':1},{'id':'b','cursor':'b','data':2}]}");
-                    case "leave" -> Answer.json(404, "{}");
-                    default -> json("{'count':1,'ignored':[]}");
-                };
-            });
-            CompletableFuture<Worker> worker = new CompletableFuture<>();
-            worker.complete(TidemarkClient.at(server.url()).consume("s", "g", event -> {
-                worker.join().close();
-                throw new IOException("failed");
-            }));
-            worker.join().done().join();
-        } finally {
-            log.setFilter(null);
-        }
-        assertEquals(List.of("a", "b"), released);
-        assertEquals(List.of("this older server counts a delivery for 1 untried events"), warnings);
     }
 
     @Test

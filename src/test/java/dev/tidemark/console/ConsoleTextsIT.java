@@ -65,7 +65,7 @@ class ConsoleTextsIT {
                 import { placeFor } from './goto.js';
                 import { idBefore, rankOf } from './ids.js';
                 import { endOf, fieldsOf, tokensOf } from './json.js';
-                import { conditionOf, filterOf, forOlderNode, narrowed } from './query.js';
+                import { conditionOf, filterOf, narrowed } from './query.js';
                 console.log(JSON.stringify(%s.map(%s)));
                 """.formatted(Json.encode(inputs), function));
         Process node = new ProcessBuilder(Program.NODE.path(), script.toString())
@@ -115,10 +115,9 @@ class ConsoleTextsIT {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"filterOf", "search => forOlderNode(filterOf(search))"})
-    void aWordIsAlsoFoundBehindTheEscapesOfJson(String function) throws Exception {
-        String filter = map(List.of("C:\\café"), function).getString(0);
+    @Test
+    void aWordIsAlsoFoundBehindTheEscapesOfJson() throws Exception {
+        String filter = map(List.of("C:\\café"), "filterOf").getString(0);
         for (String payload : List.of("C:\\café", "\"C:\\\\café\"", "\"C:\\\\caf\\u00e9\"")) {
             assertTrue(matches(filter, payload), payload);
         }

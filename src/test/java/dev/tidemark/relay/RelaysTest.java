@@ -275,9 +275,9 @@ class RelaysTest {
         pass(5);
         Promise<Void> free = Promise.promise();
         node.secondLoopRuns = free.future();
-        node.older = true;
+        node.broken = true;
         pass(Relay.POLL_MS + 5);
-        node.older = false;
+        node.broken = false;
 
         Followed next = follow("latest");
         pass(5);
@@ -285,7 +285,7 @@ class RelaysTest {
         world.append(1);
         pass(5);
 
-        assertEquals(List.of("hello", "caughtUp", "closed UNAVAILABLE"), busy.recorder.said);
+        assertEquals(List.of("hello", "caughtUp", "closed INTERNAL"), busy.recorder.said);
         assertEquals(List.of("hello", "caughtUp", "events"), next.recorder.said);
     }
 

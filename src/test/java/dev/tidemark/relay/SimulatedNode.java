@@ -43,6 +43,10 @@ public final class SimulatedNode implements Shards, Relays.Owners {
     Future<Void> secondLoopRuns = Future.succeededFuture();
 
     boolean away;
+
+    /** True while each call fails with an error that no retry mends. */
+    boolean broken;
+
     int starts;
     int pages;
     /** Most calls that didn't wait and were under way at once. */
@@ -114,15 +118,15 @@ public final class SimulatedNode implements Shards, Relays.Owners {
     private <T> Future<T> call(Supplier<Future<T>> call) {
         Promise<T> answer = Promise.promise();
         later(() -> {
-            Future<T> result = isFault() ? unavailable() : call.get();
-            result.transform(first -> isFault() && !away && !older ? call.get() : result)
+            Future<T> result = broken ? Future.failedFuture("broken") : isFault() ? unavailable() : call.get();
+            result.transform(first -> isFault() && !away ? call.get() : result)
                     .onComplete(last -> later(() -> answer.handle(isFault() ? unavailable() : last)));
         });
         return answer.future();
     }
 
     private boolean isFault() {
-        return away || older || (faultsEvery > 0 && random.nextInt(faultsEvery) == 0);
+        return away || (faultsEvery > 0 && random.nextInt(faultsEvery) == 0);
     }
 
     private static <T> Future<T> unavailable() {

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.client.Gap;
 import dev.tidemark.manual.UpgradeSteps;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -61,10 +60,5 @@ class SurfaceTest {
     })
     void aChangeOfTheApiTakesALineAway(String before, String after) {
         assertFalse(ApiSurface.ofHttp(API.replace(before, after)).containsAll(ApiSurface.ofHttp(API)));
-    }
-
-    @Test
-    void aGapCanBeMadeWithoutItsSize() {
-        assertEquals(new Gap("a", "b", "lost", null, 0), new Gap("a", "b", "lost", null));
     }
 }

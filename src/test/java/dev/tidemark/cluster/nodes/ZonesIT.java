@@ -149,7 +149,8 @@ class ZonesIT {
             page.getJsonArray("events").forEach(event -> ids.add(((JsonObject) event).getString("id")));
             page.getJsonArray("gaps").stream()
                     .map(JsonObject.class::cast)
-                    .forEach(gap -> gaps.add(new Gap(gap.getString("from"), gap.getString("to"), "lost", null)));
+                    .forEach(gap -> gaps.add(
+                            new Gap(gap.getString("from"), gap.getString("to"), "lost", null, 0, Gap.NO_MEMBER)));
             return this;
         }
 
