@@ -72,13 +72,6 @@ public final class KeeperStream implements LiveStream {
         /** True if the last opening has found a loss, and writing it to the stream's record hasn't succeeded yet. */
         public volatile boolean isStoringLoss;
 
-        /**
-         * True if the last opening has found a loss of which the data directory has no evidence except in the stream's
-         * record. Older versions of the server don't read losses from the record. So after a downgrade, only Redis
-         * would show this loss.
-         */
-        public volatile boolean isLossOnlyInRedis;
-
         /** True while the stripe's fence marks the loss of events that this process still has. */
         public volatile boolean marksRepairableLoss;
 
@@ -458,11 +451,6 @@ public final class KeeperStream implements LiveStream {
     @Override
     public boolean hasUnstoredLoss() {
         return losses.hasUnstored();
-    }
-
-    @Override
-    public boolean needsRedisForLoss() {
-        return losses.needRedis();
     }
 
     // ---- idle and awake ----

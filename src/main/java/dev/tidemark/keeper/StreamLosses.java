@@ -10,7 +10,6 @@ import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.function.BiFunction;
-import java.util.stream.IntStream;
 
 /**
  * Stores a stream's losses in its record, and checks whether the next start would still find them. Any thread may
@@ -68,18 +67,6 @@ public final class StreamLosses {
                 && (known.all().stream().anyMatch(loss -> loss.state() == Loss.State.FOUND)
                         || stream.record().losses().stream()
                                 .noneMatch(loss -> loss.through().equals(known.through())));
-    }
-
-    /**
-     * True if the stream ends with a loss that a later start could miss, if Redis were empty by then. That is so if the
-     * record lacks the loss. It is also so if the record is the only evidence on disk, because older versions ignore
-     * losses in the record.
-     */
-    boolean needRedis() {
-        return hasUnstored()
-                || (stream.snapshot().endsWithLoss()
-                        && IntStream.range(0, stream.stripes())
-                                .anyMatch(stripe -> stream.published(stripe).isLossOnlyInRedis));
     }
 
     /**

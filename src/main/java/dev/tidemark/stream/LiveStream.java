@@ -155,11 +155,6 @@ public interface LiveStream {
         return snapshot().endsWithLoss();
     }
 
-    /** True if the stream ends with a loss that a start of some version would miss after a clean stop, if Redis is empty then. */
-    default boolean needsRedisForLoss() {
-        return snapshot().endsWithLoss();
-    }
-
     /**
      * The position up to which sealed events should be folded at once, because Redis has lost some of them, or because memory or Redis is
      * short. {@link Position#ZERO} for none.

@@ -44,10 +44,6 @@ final class LossRecorder {
                 .findFirst()
                 .orElse(null);
         context.published.isStoringLoss = isDue();
-        // Older versions don't read losses from the record. Note whether such a version would depend on Redis to find
-        // this loss.
-        context.published.isLossOnlyInRedis = !opening.isLossVisibleWithoutRecord
-                && found.stream().anyMatch(loss -> loss.state() != Loss.State.ARCHIVED);
         if (!isDue()) {
             return Future.succeededFuture();
         }

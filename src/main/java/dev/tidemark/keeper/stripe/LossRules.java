@@ -123,15 +123,6 @@ final class LossRules {
     }
 
     /**
-     * True if the stripe has a loss at the end that the data directory shows even without the stream's record. That
-     * matters for a downgrade, because older versions don't read losses from the record.
-     */
-    static boolean isVisibleWithoutRecord(StripeEvidence e) {
-        return !lostAtEnd(e).equals(Position.ZERO)
-                && (lacksAcknowledged(e) || e.start().suspected().isAfter(e.newest()));
-    }
-
-    /**
      * True if the key ends before the archive, but nothing is lost, because the previous process folded everything and
      * stopped cleanly. The key must be fenced all the same. Otherwise, if this process is killed, the next opening
      * would apply {@link EndRule#KEY_IS_OLDER} and report a false loss.

@@ -86,7 +86,7 @@ public final class Mint {
      *
      * <p>The next opening must not report the same loss as a second one, though. So the fence's sequence is a
      * <i>fingerprint</i>, a hash of the loss's end. If the stream's record has a loss with that fingerprint, the
-     * opening reports only that loss. Without the record, or in an older version, it reports a loss up to this fence.
+     * opening reports only that loss. Without the record, it reports a loss up to this fence.
      *
      * @param through the end of the loss
      */

@@ -142,12 +142,6 @@ public final class StripeOpening {
 
     public Losses losses = Losses.NONE;
 
-    /**
-     * True if the data directory shows the loss at the end, even without Redis and without the stream's record. That
-     * matters for a downgrade, because older versions don't read losses from the record.
-     */
-    boolean isLossVisibleWithoutRecord;
-
     /** The stream's finish; null if it has none. Nothing can be lost after that. */
     @Nullable
     Finish finish;
@@ -618,7 +612,6 @@ public final class StripeOpening {
             Position lastId = Position.max(mint.last(), EventId.lastBefore(reservation.mintFromMs()));
             Loaded loaded = new Loaded(newest, windowed, after, floorOrdinal, lastOrdinal, aroundRecorded, lastId);
             losses = LossRules.losses(evidence, loaded, finish != null);
-            isLossVisibleWithoutRecord = LossRules.isVisibleWithoutRecord(evidence);
         }
         if (!lacksEnd && !losses.all().isEmpty()) {
             LOG.warn("stripe {}: acknowledged events are missing: {}", context.stripe, losses.ofAcknowledged());

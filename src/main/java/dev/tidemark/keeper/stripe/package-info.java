@@ -18,8 +18,7 @@
  * had confirmed, they keep their ordinals and become a gap.
  *
  * <p><b>A stripe opens only after its loss is in the stream's record</b> ({@code StoredLoss}), because the archive
- * records a gap only with the next event. Older versions ignore that attribute. So a stop is clean only if the id
- * reservation or the acknowledgements show the loss too.
+ * records a gap only with the next event.
  *
  * <p><b>The ordinals of lost events are assigned again</b>, because their number may be unknown. A backup of Redis can
  * later bring the lost entries back. Each opening and reconnect moves those that contradict the archive or memory to

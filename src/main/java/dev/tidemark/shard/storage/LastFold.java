@@ -96,7 +96,7 @@ public final class LastFold {
      * event. So a loss at a stream's end may show only in Redis, and the stop isn't clean then.
      */
     public static boolean mayStopInOrder(Collection<? extends LiveStream> folded) {
-        return folded.stream().noneMatch(LiveStream::needsRedisForLoss);
+        return folded.stream().noneMatch(LiveStream::hasUnstoredLoss);
     }
 
     private Future<?> foldOpen() {

@@ -181,7 +181,7 @@ public final class TierStop {
          */
         Optional<StopMark> afterRescue(String reservation) {
             boolean allKnown = shard.streams().stream()
-                    .allMatch(stream -> stream.snapshot().isOpen() && !stream.needsRedisForLoss());
+                    .allMatch(stream -> stream.snapshot().isOpen() && !stream.hasUnstoredLoss());
             return allKnown ? ifCopied(reservation) : Optional.empty();
         }
 

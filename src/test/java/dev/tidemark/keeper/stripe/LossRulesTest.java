@@ -129,36 +129,35 @@ class LossRulesTest {
 
     // ---- before the fence ----
 
-    private record EndRow(Position through, boolean isWitnessed, Consumer<Facts> change) {}
+    private record EndRow(Position through, Consumer<Facts> change) {}
 
     /** A new rule doesn't compile without its row. */
     private static EndRow rowOf(EndRule rule) {
         return switch (rule) {
-            case ACKNOWLEDGED_IS_MISSING -> new EndRow(at(40), true, f -> f.acknowledged = 4);
+            case ACKNOWLEDGED_IS_MISSING -> new EndRow(at(40), f -> f.acknowledged = 4);
             case KEY_IS_OLDER ->
-                new EndRow(at(900), false, f -> {
+                new EndRow(at(900), f -> {
                     f.acknowledged = 2;
                     f.isExact = false;
                     f.hasKey = false;
                     f.keyHas(ZERO);
                 });
             case FILES_ARE_LOST ->
-                new EndRow(at(50), false, f -> {
+                new EndRow(at(50), f -> {
                     f.provenOrdinal = 5;
                     f.once = at(50);
                 });
             case QUEUE_LOST_ITS_END ->
-                new EndRow(at(50), false, f -> {
+                new EndRow(at(50), f -> {
                     f.isYoung = true;
                     f.once = at(50);
                 });
-            case WATERMARK_WAS_HIGHER -> new EndRow(at(50), false, f -> f.copiedWatermark = at(50));
-            case START_SUSPECTS -> new EndRow(at(800), true, f -> f.suspected = at(800));
-            case RECORDED_IS_LAST ->
-                new EndRow(at(70), false, f -> f.recorded = new StoredLoss(0, at(30), at(70), 4, true));
-            case ENTRY_IS_GONE -> new EndRow(at(40), false, f -> f.lastGenerated = at(40));
+            case WATERMARK_WAS_HIGHER -> new EndRow(at(50), f -> f.copiedWatermark = at(50));
+            case START_SUSPECTS -> new EndRow(at(800), f -> f.suspected = at(800));
+            case RECORDED_IS_LAST -> new EndRow(at(70), f -> f.recorded = new StoredLoss(0, at(30), at(70), 4, true));
+            case ENTRY_IS_GONE -> new EndRow(at(40), f -> f.lastGenerated = at(40));
             case FENCED_ENTRY_IS_GONE ->
-                new EndRow(at(40), false, f -> {
+                new EndRow(at(40), f -> {
                     f.lastGenerated = fence(50);
                     f.newestAtFence = at(40);
                 });
@@ -176,7 +175,6 @@ class LossRulesTest {
                         .filter(any -> any.through.apply(evidence).isAfter(evidence.newest()))
                         .toList());
         assertEquals(row.through, LossRules.lostAtEnd(evidence));
-        assertEquals(row.isWitnessed, LossRules.isVisibleWithoutRecord(evidence));
     }
 
     private record Row<T>(String name, T expected, Consumer<Facts> change) {
