@@ -24,7 +24,7 @@
     <awssdk.version>2.59.7</awssdk.version>
     <chronicle-queue.version>2026.4</chronicle-queue.version>
     <zstd-jni.version>1.6.0-1</zstd-jni.version>
-    <aircompressor.version>2.0.3</aircompressor.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
     <embedded-redis.version>0.9.1</embedded-redis.version>
     <oldest-redis.version>1.4.3</oldest-redis.version>
     <picocli.version>4.7.7</picocli.version>
@@ -204,11 +204,10 @@
       <artifactId>zstd-jni</artifactId>
       <version>${zstd-jni.version}</version>
     </dependency>
-    <!-- zstd in Java, for a system on which the native library can't be loaded. -->
     <dependency>
-      <groupId>io.airlift</groupId>
-      <artifactId>aircompressor</artifactId>
-      <version>${aircompressor.version}</version>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+      <version>${commons-compress.version}</version>
     </dependency>
     <dependency>
       <!-- Only for its static binaries of Redis. RedisBinary names their version. -->
@@ -781,11 +780,11 @@
                     <exclude>META-INF/maven/**</exclude>
                     <exclude>module-info.class</exclude>
                     <exclude>redis/embedded/**</exclude>
-                    <!-- Binaries for other systems than Linux and macOS on x86-64 and aarch64, and classes that only those need. macOS needs no JNA. -->
+                    <!-- Binaries for other systems than Linux and macOS on x86-64 and aarch64, and classes that only those need. macOS needs no JNA. Commands on Windows need zstd. -->
                     <exclude>%regex[redis-server-.*(windows|386).*]</exclude>
                     <exclude>%regex[jni/(?!(x86_64|aarch64)-Linux/|Darwin/).*]</exclude>
                     <exclude>%regex[com/sun/jna/(?!linux-(x86-64|aarch64)/)[^/]+/.*jnidispatch.*]</exclude>
-                    <exclude>%regex[(?!linux/(amd64|aarch64)/|darwin/)[^/]+/[^/]+/libzstd-jni.*]</exclude>
+                    <exclude>%regex[(?!(linux|win)/(amd64|aarch64)/|darwin/)[^/]+/[^/]+/libzstd-jni.*]</exclude>
                     <exclude>com/sun/jna/platform/win32/**</exclude>
                     <exclude>%regex[jnr/constants/platform/(aix|dragonflybsd|freebsd|openbsd|solaris|windows)/.*]</exclude>
                   </excludes>

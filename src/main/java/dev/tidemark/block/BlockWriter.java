@@ -54,11 +54,6 @@ public final class BlockWriter implements AutoCloseable {
         return SPARE.take();
     }
 
-    /** Loads the library that compresses, which takes some milliseconds. Otherwise the first block does that. */
-    public static void prepare() {
-        Zstd.load();
-    }
-
     /** An upper bound of the bytes that an event takes in an inflated block. */
     private static long bytesMax(int payloadLength, String type, @Nullable EventExtras extras) {
         // A blank fits into what the numbers of a minted event leave unused. So a block has room for the blanks of its

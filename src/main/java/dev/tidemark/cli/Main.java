@@ -84,6 +84,9 @@ public final class Main {
             return failed(e, terminal);
         } catch (Terminal.Closed e) {
             return CommandLine.ExitCode.OK;
+        } catch (UnsatisfiedLinkError e) {
+            terminal.note(String.valueOf(e.getMessage()));
+            return CommandFailure.USAGE;
         }
     }
 

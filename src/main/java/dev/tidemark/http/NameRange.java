@@ -53,20 +53,4 @@ public record NameRange(String prefix, String after, boolean withFolders) {
         String folder = folderOf(name);
         return folder == null ? name : folder + HIGHEST;
     }
-
-    /** The {@code after} with which an unfiltered list of all streams begins at this range, or shortly before. */
-    public String flatStart() {
-        if (after.compareTo(prefix) >= 0) {
-            return past(after);
-        }
-        // A URL can't carry half of a surrogate pair, so only lower characters are counted down.
-        for (int i = prefix.length() - 1; i >= 0; i--) {
-            char last = prefix.charAt(i);
-            if (last > ' ' && last < Character.MIN_SURROGATE) {
-                String before = prefix.substring(0, i) + (char) (last - 1) + HIGHEST;
-                return before.compareTo(after) > 0 ? before : after;
-            }
-        }
-        return after;
-    }
 }

@@ -14,7 +14,6 @@ import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.util.Random;
-import java.util.concurrent.CountDownLatch;
 
 /**
  * A shard's environment: threads, clock, randomness, disk, Redis and object store. Servers and nodes use a {@link
@@ -74,7 +73,4 @@ public interface Machine {
 
     /** An object store. No request is sent yet. */
     ObjectStore store(StoreUrl url);
-
-    /** Blocks until another thread has opened the latch, for at most {@code msMax}. True if the latch is open. */
-    boolean await(CountDownLatch latch, long msMax) throws InterruptedException;
 }

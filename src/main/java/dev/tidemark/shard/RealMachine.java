@@ -17,8 +17,6 @@ import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Random;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /** The machine that this process runs on. */
 public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implements Machine {
@@ -68,11 +66,6 @@ public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implement
     @Override
     public ObjectStore store(StoreUrl url) {
         return url.open();
-    }
-
-    @Override
-    public boolean await(CountDownLatch latch, long msMax) throws InterruptedException {
-        return latch.await(msMax, TimeUnit.MILLISECONDS);
     }
 
     @Override

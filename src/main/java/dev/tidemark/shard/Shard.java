@@ -4,7 +4,6 @@ import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.Health;
-import dev.tidemark.block.BlockWriter;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.collect.CollectPorts;
@@ -160,11 +159,7 @@ public final class Shard {
      */
     public static Future<Shard> start(Machine machine, ShardOptions options, ShardState state, StartSteps steps) {
         return machine.vertx()
-                .executeBlocking(() -> {
-                    // Loads the compression library, which would otherwise block an event loop at the first pack.
-                    BlockWriter.prepare();
-                    return new ShardIds(machine, state.opened(), state, options, steps);
-                })
+                .executeBlocking(() -> new ShardIds(machine, state.opened(), state, options, steps))
                 .compose(ShardIds::begin)
                 .compose(steps::unlessStopping)
                 .map(steps.next("starting the streams"))

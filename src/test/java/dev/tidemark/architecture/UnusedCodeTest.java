@@ -35,6 +35,11 @@ class UnusedCodeTest {
             "Server.shard()",
             "StartupFolds.isDone()",
             "StripeAppender.inFlight()",
+            // A node of the last release calls these.
+            "WriteCalls.store(ReadyEvents)",
+            "WriteCalls.storeInMember(StreamId, ReadyEvents)",
+            "WriteCalls.storePartInExisting(StreamId, Part)",
+            "WriteCalls.storePartWithHeaders(StreamId, Part)",
             // Tests reach a limit sooner with these.
             "RedisSettings.withInFlight(int, long)",
             "TidemarkClient$Builder.rules(NetworkRules)");

@@ -2,7 +2,6 @@ package dev.tidemark.block;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -131,28 +130,16 @@ class BlockTest {
     }
 
     @Test
-    void eachLibraryReadsWhatTheOtherWrote() {
+    void aBodyInflatesOnlyToItsExactLength() {
         byte[] body = "{\"origin\":\"DTW\",\"delay\":66}".repeat(3_000).getBytes(StandardCharsets.US_ASCII);
-        List<Zstd.Engine> engines = List.of(new Zstd.InC(), new Zstd.InJava());
-        for (Zstd.Engine writer : engines) {
-            byte[] stored = writer.deflate(7, body.length, body.length % 2 == 0, to -> to.put(body));
-            assertTrue(stored.length < 1_000);
-            for (Zstd.Engine reader : engines) {
-                byte[] to = new byte[body.length + 1];
-                reader.inflate(stored, 7, stored.length, to, body.length);
-                assertArrayEquals(body, Arrays.copyOf(to, body.length));
-                assertThrows(
-                        IllegalArgumentException.class,
-                        () -> reader.inflate(stored, 7, stored.length, to, body.length - 1));
-                assertThrows(
-                        IllegalArgumentException.class,
-                        () -> reader.inflate(stored, 7, stored.length, to, body.length + 1));
-                assertThrows(
-                        IllegalArgumentException.class,
-                        () -> reader.inflate(stored, 8, stored.length, to, body.length));
-            }
-        }
-        engines.forEach(Zstd.Engine::close);
+        byte[] stored = Zstd.deflate(7, body.length, false, to -> to.put(body));
+        assertTrue(stored.length < 1_000);
+        byte[] to = new byte[body.length + 1];
+        Zstd.inflate(stored, 7, stored.length, to, body.length);
+        assertArrayEquals(body, Arrays.copyOf(to, body.length));
+        assertThrows(IllegalArgumentException.class, () -> Zstd.inflate(stored, 7, stored.length, to, body.length - 1));
+        assertThrows(IllegalArgumentException.class, () -> Zstd.inflate(stored, 7, stored.length, to, body.length + 1));
+        assertThrows(IllegalArgumentException.class, () -> Zstd.inflate(stored, 8, stored.length, to, body.length));
     }
 
     private static byte[] damaged(byte[] good, Random random) {
@@ -175,7 +162,6 @@ class BlockTest {
     void aDamagedBlockGivesNoEventAndTakesBoundedMemory() {
         Random random = new Random(SEED);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        Zstd.Engine inJava = new Zstd.InJava();
         byte[] good = {};
         long mostBytes = 0;
         int refused = 0;
@@ -201,15 +187,6 @@ class BlockTest {
             }
             refused += rows == null ? 1 : 0;
             mostBytes = Math.max(mostBytes, threads.getCurrentThreadAllocatedBytes() - before);
-            if (block != null && block.compressed) {
-                try {
-                    byte[] body = new byte[block.inflatedBytes() + 1];
-                    inJava.inflate(bytes, Block.HEAD_BYTES, bytes.length, body, block.inflatedBytes());
-                    assertEquals(0, body[block.inflatedBytes()], what);
-                } catch (IllegalArgumentException damage) {
-                    assertFalse(String.valueOf(damage.getMessage()).isEmpty(), what);
-                }
-            }
         }
         System.out.println(DAMAGED + " damaged blocks, all refused; with a fitting CRC " + refused
                 + " refused, and at most " + mostBytes + " bytes allocated for one");

@@ -181,29 +181,23 @@ class InputIT {
         private static final String PRETTY = "[\n  {\n    \"a\": \"x y\"\n  },\n  [1,\n2]\n]\n";
 
         @Test
-        void theCommandThatARefusalShowsConvertsTheSheet() throws Exception {
-            String sheet = "city;note\r\nKöln;\"two\r\nlines\"\r\nBonn;a,b\r\n";
-            for (byte[] saved :
-                    List.of(sheet.getBytes(ISO_8859_1), sheet.getBytes(UTF_16), ("\ufeff" + sheet).getBytes(UTF_8))) {
-                String file = file(saved);
-                String refusal = run(1, "", "append", file).err();
-                assertSays("looks like CSV", refusal);
-                String convert = refusal.substring(refusal.indexOf("python3 -c"), refusal.indexOf("FILE"))
-                        .replace("python3", Program.PYTHON.path());
-                Process python = new ProcessBuilder("sh", "-c", convert + file).start();
-                run(0, python.getInputStream().readAllBytes(), "append", "--bad-lines", "fail");
-                assertEquals(
-                        List.of(Map.of("city", "Köln", "note", "two\r\nlines"), Map.of("city", "Bonn", "note", "a,b")),
-                        taken().stream()
-                                .map(row -> new JsonObject(row).getMap())
-                                .toList());
-            }
+        void theCommandInTheManualConvertsASheet() throws Exception {
+            String file = file("\ufeffcity,note\r\nKöln,\"two\r\nlines\"\r\nBonn,\"a,b\"\r\n");
+            assertSays("CSV must be converted", run(1, "", "append", file).err());
+            String manual = Files.readString(Path.of("docs/input.md"));
+            String convert = manual.substring(manual.indexOf("python3 -c"), manual.indexOf("sales.csv"))
+                    .replace("python3", Program.PYTHON.path());
+            Process python = new ProcessBuilder("sh", "-c", convert + file).start();
+            run(0, python.getInputStream().readAllBytes(), "append", "--bad-lines", "fail");
+            assertEquals(
+                    List.of(Map.of("city", "Köln", "note", "two\r\nlines"), Map.of("city", "Bonn", "note", "a,b")),
+                    taken().stream().map(row -> new JsonObject(row).getMap()).toList());
         }
 
         @Test
         void aRefusalOrANoteNamesTheOptionThatFits() throws IOException {
             assertSays(
-                    "use --text",
+                    "--text",
                     run(1, "", "append", file("10:00:00,123 up\n10:00:01,456 down\n"))
                             .err());
             for (String json : List.of(PRETTY, "{\"a\":1}\r{\"a\":2}\r", "{\n\"a\":1\n}")) {
@@ -218,10 +212,12 @@ class InputIT {
                     run(1, "", "append", file("[" + "1,".repeat(600_000) + "1]"))
                             .err());
             assertSays(
-                    "looks like CSV",
+                    "CSV must be converted",
                     run(1, "at,n\n1,2\n", "import", "--by-time").err());
-            assertSays("looks like CSV", run(0, "a,b\n1,2\n", "append").err());
-            assertEquals("", run(0, "[INFO] up, 1\n[INFO] down, 2\n", "append").err());
+            assertSays("CSV must be converted", run(0, "a,b\n1,2\n", "append").err());
+            assertEquals(
+                    "",
+                    run(0, "[INFO] up, 1\n[INFO] down, 2\n", "append", "--text").err());
         }
 
         @Test

@@ -1,6 +1,7 @@
 package dev.tidemark.archive.data;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.block.Zstd;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.runtime.OperatingSystem;
 import java.io.IOException;
@@ -115,6 +116,7 @@ public final class DataDirectory implements AutoCloseable {
             writePid(lockFile);
             PrivateFiles.tighten(path, List.of(LOCK, ID, RESERVATION, ARCHIVE, REDIS));
             tryArchive(path);
+            Zstd.load(path);
             removeUnfinished(path);
             IdFile id = IdFile.marked(path.resolve(ID));
             new ArchiveFill(path.resolve(ARCHIVE)).settle();
@@ -122,6 +124,8 @@ public final class DataDirectory implements AutoCloseable {
             return data;
         } catch (IOException e) {
             throw unusable(path, e);
+        } catch (UnsatisfiedLinkError e) {
+            throw new Refused(false, String.valueOf(e.getMessage()), e);
         } finally {
             if (data == null) {
                 release(path, lockFile);

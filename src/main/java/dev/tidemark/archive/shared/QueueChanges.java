@@ -51,11 +51,6 @@ public final class QueueChanges {
                 record.id(), header -> SharedQueue.living(header, record.id()).with(record));
     }
 
-    /** The disk space that must stay free after a change of a record. Waits for a running write. */
-    public long reserveBytes() {
-        return queue.writer().locked(queue.writer()::changeReserveBytes);
-    }
-
     public CompletableFuture<Void> storeKeyState(StreamId stream, String keyState) {
         return change(stream, header -> SharedQueue.living(header, stream).withKeyState(keyState));
     }

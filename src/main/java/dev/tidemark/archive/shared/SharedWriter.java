@@ -314,7 +314,7 @@ final class SharedWriter {
         return creates || change.bytes() > 0 ? DiskReserve.GROWTH_BYTES : changeReserveBytes();
     }
 
-    long changeReserveBytes() {
+    private long changeReserveBytes() {
         return Math.min(DiskReserve.CHANGE_BYTES, DiskReserve.COMPACTION_BYTES + 2 * rows.liveBytes);
     }
 

@@ -9,13 +9,11 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.json.JsonScanner;
 import dev.tidemark.event.text.OtherFormat;
-import dev.tidemark.event.text.TextEncoding;
 import dev.tidemark.event.time.TimeText;
 import java.time.ZoneOffset;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +25,9 @@ final class InputAdvice {
     private static final long OLD_MS = 3_600_000;
     private static final List<String> TIME_FIELDS = List.of("time", "timestamp", "@timestamp", "ts");
 
-    private static final String NO_LINES = "this is JSON, but not one value a line: --split makes an event of each"
-            + " element of an array and of each other value, and --whole one event of all";
+    private static final String OPTIONS =
+            "--text stores lines of text, --split reads an array or JSON that spans lines, and"
+                    + " --whole makes one event of all. CSV must be converted first";
     private static final String ARRAY = "--split makes an event of each element of an array";
 
     static final String ONE_LINE =
@@ -40,25 +39,15 @@ final class InputAdvice {
     private final LineRules rules;
     private final Terminal terminal;
     private final Set<String> reportedTopics = new HashSet<>();
-    private Supplier<TextEncoding> saved = () -> TextEncoding.UTF_8;
-
-    /** The first lines, with their ends. */
-    private final byte[] head = new byte[OtherFormat.HEAD_BYTES_MAX];
-
-    private int headLength;
-    /** Length of the head when its format was last checked. */
-    private int seenLength;
 
     private long lines;
     private boolean startsWithArray;
+    private boolean startsWithObjects;
+    private boolean startsWithBreak;
 
     InputAdvice(LineRules rules, Terminal terminal) {
         this.rules = rules;
         this.terminal = terminal;
-    }
-
-    void savedAs(Supplier<TextEncoding> encoding) {
-        saved = encoding;
     }
 
     /** Records a line that isn't left out. */
@@ -66,12 +55,8 @@ final class InputAdvice {
         if (lines++ == 0) {
             startsWithArray =
                     !rules.split() && OtherFormat.isJsonLine(line, line.length) && JsonScanner.first(line) == '[';
-        }
-        int piece = Math.min(line.length, head.length - headLength);
-        System.arraycopy(line, 0, head, headLength, piece);
-        headLength += piece;
-        if (headLength < head.length) {
-            head[headLength++] = '\n';
+            startsWithObjects = startsWithArray && line[1] == '{';
+            startsWithBreak = rules.allText() && ByteScan.hasLineBreak(line, 0, line.length);
         }
     }
 
@@ -80,13 +65,11 @@ final class InputAdvice {
         if (batch.notUtf8() > 0) {
             note("encoding", "some lines aren't UTF-8, and are stored as their bytes; " + JsonScanner.TO_UTF_8);
         }
-        if (batch.texts() > 0 && !rules.allText() && seenLength < headLength) {
-            seenLength = headLength;
-            String format = format();
-            note("format", format == null ? null : "the lines are stored as text; " + format);
-        }
         Batch.Line first = batch.lines().get(0);
         boolean envelope = rules.type().equals(Batch.ENVELOPES);
+        if (first.isText() && first.number() == 1 && !rules.allText() && !envelope) {
+            note("format", "lines that aren't JSON are stored as text; " + OPTIONS);
+        }
         if (!first.isText() && !envelope && first.number() == 1 && isExported(first.bytes())) {
             note(
                     "time",
@@ -99,10 +82,10 @@ final class InputAdvice {
 
     /** Prints the notes that need all of the input. */
     void ended() {
-        if (startsWithArray && !rules.allText() && (lines == 1 || head[1] == '{')) {
+        if (startsWithArray && !rules.allText() && (lines == 1 || startsWithObjects)) {
             note("format", "each array was stored as one event; " + ARRAY);
         }
-        if (lines == 1 && rules.allText() && ByteScan.hasLineBreak(head, 0, headLength - 1)) {
+        if (lines == 1 && startsWithBreak) {
             note("format", ONE_LINE);
         }
     }
@@ -113,20 +96,9 @@ final class InputAdvice {
         if (status == 413) {
             return startsWithArray ? ARRAY : null;
         }
-        if (status != 400 || rules.allText() || rules.split() || lines == 0) {
-            return null;
-        }
-        String format = format();
-        if (format != null || JsonScanner.first(head) == '{' || startsWithArray) {
-            return format;
-        }
-        return "one JSON value a line is needed; for lines of text, use --text";
-    }
-
-    private @Nullable String format() {
-        return OtherFormat.isJsonWithoutLines(head, headLength)
-                ? NO_LINES
-                : OtherFormat.csv(head, headLength, saved.get());
+        return status != 400 || rules.allText() || rules.split() || lines == 0
+                ? null
+                : "one JSON value a line is needed; " + OPTIONS;
     }
 
     private static boolean isExported(byte[] line) {

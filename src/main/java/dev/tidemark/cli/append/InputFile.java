@@ -64,7 +64,6 @@ final class InputFile {
         try (InputStream raw = open()) {
             boolean pipe = isPipe();
             TextInput text = new TextInput(raw, run.rules().split(), pipe);
-            run.advice().savedAs(text::encoding);
             InputBuffer piped = pipe ? buffered(text, bufferBytes) : null;
             LineReader lines = new LineReader(piped == null ? text : piped, TextInput.LINE_BYTES_MAX);
             Supplier<String> share = pipe ? () -> "" : () -> share((FileInputStream) raw);

@@ -12,14 +12,12 @@ import dev.tidemark.event.json.EnvelopeReader;
 import dev.tidemark.event.json.JsonScanner;
 import dev.tidemark.event.json.MalformedBody;
 import dev.tidemark.event.text.OtherFormat;
-import dev.tidemark.event.text.TextEncoding;
 import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.event.time.TimeText;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.util.Arrays;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -167,18 +165,10 @@ public final class TimeIds {
         if (reason.contains("the zone is missing") || reason.contains("no time of day")) {
             return ". Or name the zone of such times with --time-zone";
         }
-        byte[] twice = Arrays.copyOf(line, 2 * line.length + 1);
-        twice[line.length] = '\n';
-        System.arraycopy(line, 0, twice, line.length + 1, line.length);
-        // Only one line is known, so it stands for the header and for a row.
-        String csv = OtherFormat.csv(twice, twice.length, TextEncoding.UTF_8);
-        if (csv != null) {
-            return "; " + csv;
+        if (!OtherFormat.isJsonLine(line, line.length) || line[0] == '[') {
+            return ". One JSON object a line is needed; --split reads an array, and JSON in any other layout. CSV must be converted first";
         }
-        if (line[0] == '[' || reason.contains("not the end") || reason.contains("ends before")) {
-            return ". One JSON object a line is needed; --split reads an array, and JSON in any other layout";
-        }
-        return field == null && reason.contains("envelope") && OtherFormat.isJsonLine(line, line.length)
+        return field == null && reason.contains("envelope")
                 ? ". If the lines are the events themselves, name their time with --time-field NAME"
                 : "";
     }

@@ -17,7 +17,7 @@ public final class PlainText extends BlockInput {
     private int from;
     private int to;
     private boolean ended;
-    private volatile @Nullable TextEncoding encoding;
+    private @Nullable TextEncoding encoding;
     private boolean atLineStart = true;
     private byte[] decoded = new byte[0];
     private int given;
@@ -45,11 +45,6 @@ public final class PlainText extends BlockInput {
             }
         }
         return count;
-    }
-
-    /** The encoding of the text; UTF-8 until its start is read. Any thread. */
-    TextEncoding encoding() {
-        return Objects.requireNonNullElse(encoding, TextEncoding.UTF_8);
     }
 
     /** Decodes up to the end of the next line, or of the bytes at hand. Returns false if more bytes are needed first. */

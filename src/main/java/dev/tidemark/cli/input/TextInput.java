@@ -1,7 +1,6 @@
 package dev.tidemark.cli.input;
 
 import dev.tidemark.client.wire.LineReader;
-import dev.tidemark.event.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +32,6 @@ public final class TextInput extends BlockInput {
     @Override
     public int available() {
         return pauses ? 0 : 1;
-    }
-
-    /** The encoding that the input has, as far as that is known. Any thread. */
-    public TextEncoding encoding() {
-        return text.encoding();
     }
 
     /** Returns {@link LineReader#next}. A line that exceeds a small heap fails like one above the limit. */

@@ -3,13 +3,16 @@ package dev.tidemark.ingest.body;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.json.JsonScanner;
 import dev.tidemark.event.text.OtherFormat;
-import dev.tidemark.event.text.TextEncoding;
 import org.jspecify.annotations.Nullable;
 
 /** Advice for a sender whose body doesn't match its headers. Checks only the start of a body. Any thread. */
 public final class BodyAdvice {
     private static final String SPLIT =
             "To store each element as an event of its own, add ?split=true, or send one element a line as application/x-ndjson.";
+
+    private static final String LAYOUTS =
+            "one JSON value a line is needed. ?split=true takes any other layout of JSON, and opens"
+                    + " arrays. If curl -d has removed the line ends, use --data-binary. CSV must be converted first";
 
     private BodyAdvice() {}
 
@@ -24,7 +27,7 @@ public final class BodyAdvice {
         // Browsers call every string text/plain.
         boolean mayBeJson =
                 !typed || (ContentType.base(format.type()).equals("text/plain") && JsonScanner.first(body) == '{');
-        return mayBeJson && (OtherFormat.isJsonLine(body, body.length) || isJsonWithoutLines(body))
+        return mayBeJson && (OtherFormat.isJsonLine(body, body.length) || JsonScanner.first(body) == '{')
                 ? "The body looks like JSON, but was stored as one event of " + format.type()
                         + ". Send 'Content-Type: application/json', or 'application/x-ndjson' for one event a line."
                 : null;
@@ -41,18 +44,10 @@ public final class BodyAdvice {
         if (binary != null) {
             return binary + (body[0] == 0x1f ? ", or send 'Content-Encoding: gzip'" : "");
         }
-        int head = Math.min(body.length, OtherFormat.HEAD_BYTES_MAX);
-        if (format.split()) {
-            return OtherFormat.csv(body, head, TextEncoding.UTF_8);
-        }
-        if (format.form() == BodyFormat.Form.JSON && OtherFormat.isJsonLine(body, body.length)) {
+        if (!format.split() && format.form() == BodyFormat.Form.JSON && OtherFormat.isJsonLine(body, body.length)) {
             return "for one event a line, send 'Content-Type: application/x-ndjson'";
         }
-        if (isJsonWithoutLines(body)) {
-            return "this is JSON, but not one value a line; add ?split=true, which takes any layout and opens arrays. If"
-                    + " curl -d has removed the line ends, use --data-binary and 'Content-Type: application/x-ndjson'";
-        }
-        return OtherFormat.csv(body, head, TextEncoding.UTF_8);
+        return format.form() == BodyFormat.Form.JSON || format.split() ? null : LAYOUTS;
     }
 
     /** Like {@link #ofMalformed}, for a body for many streams, which can't be split. */
@@ -60,13 +55,7 @@ public final class BodyAdvice {
         if (OtherFormat.binary(body, body.length) != null) {
             return ofMalformed(format, body);
         }
-        return isArray(format, body) || isJsonWithoutLines(body)
-                ? "send one envelope a line, without an array. If curl -d has removed the line ends, use --data-binary"
-                : null;
-    }
-
-    private static boolean isJsonWithoutLines(byte[] body) {
-        return OtherFormat.isJsonWithoutLines(body, Math.min(body.length, OtherFormat.HEAD_BYTES_MAX));
+        return "send one envelope a line, without an array. If curl -d has removed the line ends, use --data-binary";
     }
 
     private static boolean isArray(BodyFormat format, byte[] body) {

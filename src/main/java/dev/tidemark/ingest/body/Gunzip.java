@@ -1,45 +1,24 @@
 package dev.tidemark.ingest.body;
 
 import dev.tidemark.event.id.Problem;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.zip.CRC32;
-import java.util.zip.DataFormatException;
-import java.util.zip.Inflater;
+import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
+import org.apache.commons.io.IOUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes gzip (RFC 1952) of one or more members, strictly: every header, checksum and length is checked, and nothing
+ * Decodes gzip (RFC 1952) of one or more members, strictly: the checksum and the length of each are checked, and nothing
  * may follow the last member. The size is limited while decoding, so that a small body can't take much memory.
  *
  * <p>{@link java.util.zip.GZIPInputStream} isn't used, because it silently accepts anything after a member.
  */
 public final class Gunzip {
-    private static final int MAGIC = 0x8b1f;
-    private static final int HEADER_BYTES = 10;
-    private static final int TRAILER_BYTES = 8;
-    private static final int HEADER_CRC = 2;
-    private static final int EXTRA = 4;
-    private static final int NAME = 8;
-    private static final int COMMENT = 16;
-    private static final int RESERVED = 0xe0;
-    private static final int SCRATCH_BYTES = 16 << 10;
-
-    private final byte[] source;
-    private final ByteBuffer numbers;
-    private final int bytesMax;
-    private final Inflater inflater = new Inflater(true);
-    private final CRC32 crc = new CRC32();
-    private final byte[] scratch = new byte[SCRATCH_BYTES];
-    private int length;
-
-    private Gunzip(byte[] source, int bytesMax) {
-        this.source = source;
-        this.numbers = ByteBuffer.wrap(source).order(ByteOrder.LITTLE_ENDIAN);
-        this.bytesMax = bytesMax;
-    }
+    private Gunzip() {}
 
     /** @throws Problem {@link Problem.Kind#UNSUPPORTED_TYPE} for anything but one of {@code gzip}, {@code x-gzip}, {@code identity} */
     public static boolean isPacked(@Nullable String contentEncoding) {
@@ -62,132 +41,40 @@ public final class Gunzip {
      *     gzip
      */
     public static int decodedLength(byte[] source, int bytesMax) {
-        Gunzip gunzip = new Gunzip(source, bytesMax);
-        gunzip.members(null);
-        return gunzip.length;
+        try (InputStream plain = open(source)) {
+            long length = IOUtils.skip(plain, bytesMax + 1L);
+            if (length > bytesMax) {
+                throw BodyParser.bodyTooLarge(bytesMax, "the decoded body");
+            }
+            return (int) length;
+        } catch (IOException e) {
+            throw malformed(e);
+        }
     }
 
     /** The decoded bytes, or null if there are more than {@code bytesMax}. Decoding stops at that size. As slow as {@link #decodedLength}. */
     public static byte @Nullable [] decodeUpTo(byte[] source, int bytesMax) {
-        Gunzip gunzip = new Gunzip(source, bytesMax);
-        byte[] decoded = new byte[bytesMax];
-        try {
-            gunzip.members(decoded);
-            return gunzip.length == bytesMax ? decoded : Arrays.copyOf(decoded, gunzip.length);
-        } catch (Problem e) {
-            if (e.kind() == Problem.Kind.TOO_LARGE) {
+        try (InputStream plain = open(source)) {
+            byte[] decoded = new byte[bytesMax];
+            int length = plain.readNBytes(decoded, 0, bytesMax);
+            if (plain.read() >= 0) {
                 return null;
             }
-            throw e;
+            return length == bytesMax ? decoded : Arrays.copyOf(decoded, length);
+        } catch (IOException e) {
+            throw malformed(e);
         }
     }
 
-    /** @param target gets the decoded bytes; null to keep none */
-    private void members(byte @Nullable [] target) {
-        try {
-            int at = 0;
-            do {
-                at = member(at, target);
-            } while (at < source.length);
-        } finally {
-            inflater.end();
-        }
+    private static InputStream open(byte[] source) throws IOException {
+        return GzipCompressorInputStream.builder()
+                .setInputStream(new ByteArrayInputStream(source))
+                .setDecompressConcatenated(true)
+                .get();
     }
 
-    /** Decodes the member that starts at {@code start}, and returns the index after it. */
-    private int member(int start, byte @Nullable [] target) {
-        int deflated = header(start);
-        int from = length;
-        inflater.reset();
-        inflater.setInput(source, deflated, source.length - deflated);
-        crc.reset();
-        while (!inflater.finished()) {
-            inflate(target);
-        }
-        int trailer = source.length - inflater.getRemaining();
-        need(trailer, TRAILER_BYTES);
-        if (numbers.getInt(trailer) != (int) crc.getValue() || numbers.getInt(trailer + 4) != length - from) {
-            throw malformed("its checksum or length is wrong");
-        }
-        return trailer + TRAILER_BYTES;
-    }
-
-    private void inflate(byte @Nullable [] target) {
-        try {
-            int count = inflater.inflate(scratch, 0, scratch.length);
-            if (count > bytesMax - length) {
-                throw BodyParser.bodyTooLarge(bytesMax, "the decoded body");
-            }
-            crc.update(scratch, 0, count);
-            if (target != null) {
-                System.arraycopy(scratch, 0, target, length, count);
-            }
-            length += count;
-            if (count == 0 && inflater.needsInput() && !inflater.finished()) {
-                throw cutOff();
-            }
-            if (inflater.needsDictionary()) {
-                throw malformed("it needs a dictionary");
-            }
-        } catch (DataFormatException e) {
-            throw malformed("its data is damaged").causedBy(e);
-        }
-    }
-
-    private int header(int start) {
-        need(start, HEADER_BYTES);
-        if (unsigned16(start) != MAGIC) {
-            throw malformed(start == 0 ? "it doesn't start as gzip does" : "something follows its last member");
-        }
-        int flags = source[start + 3];
-        if (source[start + 2] != 8 || (flags & RESERVED) != 0) {
-            throw malformed("its header is unknown");
-        }
-        int at = start + HEADER_BYTES;
-        if ((flags & EXTRA) != 0) {
-            need(at, 2);
-            int extra = unsigned16(at);
-            need(at + 2, extra);
-            at += 2 + extra;
-        }
-        at = (flags & NAME) != 0 ? afterZero(at) : at;
-        at = (flags & COMMENT) != 0 ? afterZero(at) : at;
-        if ((flags & HEADER_CRC) != 0) {
-            need(at, 2);
-            crc.reset();
-            crc.update(source, start, at - start);
-            if (unsigned16(at) != (crc.getValue() & 0xffff)) {
-                throw malformed("the checksum of its header is wrong");
-            }
-            at += 2;
-        }
-        return at;
-    }
-
-    private int afterZero(int start) {
-        int at = start;
-        while (at < source.length && source[at] != 0) {
-            at++;
-        }
-        need(at, 1);
-        return at + 1;
-    }
-
-    private void need(int at, int count) {
-        if (at + count > source.length) {
-            throw cutOff();
-        }
-    }
-
-    private int unsigned16(int at) {
-        return Short.toUnsignedInt(numbers.getShort(at));
-    }
-
-    private static Problem cutOff() {
-        return malformed("it is cut off");
-    }
-
-    private static Problem malformed(String why) {
-        return new Problem(Problem.Kind.BAD_BODY, "the body isn't valid gzip: " + why);
+    private static Problem malformed(IOException e) {
+        String why = e instanceof EOFException ? "it is cut off" : e.getMessage();
+        return new Problem(Problem.Kind.BAD_BODY, "the body isn't valid gzip: " + why).causedBy(e);
     }
 }

@@ -31,7 +31,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.LongSupplier;
 
 /** The machine of one process. A kill comes between two tasks, while a job is held, or just before a force or a write to the bucket. */
@@ -311,10 +310,5 @@ public final class SimulatedMachine implements Machine, Network {
     @Override
     public Probe probe() {
         return url -> Future.succeededFuture(world.links.refuses(url));
-    }
-
-    @Override
-    public boolean await(CountDownLatch latch, long msMax) {
-        return latch.getCount() == 0;
     }
 }
