@@ -13,9 +13,9 @@ import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.read.audit.AuditRead;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.read.audit.StreamVerification;
+import dev.tidemark.read.follow.LocalSupply;
 import dev.tidemark.read.follow.PendingSubscription;
 import dev.tidemark.read.follow.StreamFeeds;
-import dev.tidemark.read.follow.StreamSubscription;
 import dev.tidemark.read.follow.SubscriptionStart;
 import dev.tidemark.read.merge.EventRead;
 import dev.tidemark.read.merge.IdleTail;
@@ -509,10 +509,9 @@ public final class StreamReads implements Reads, Audits.Port {
         }
         // The next subscriber probably asks for the same tail.
         source.stream().recordReadDepth(request.tail());
-        StreamSubscription subscription =
-                new StreamSubscription(source, request, subscriber, seams, limits, feeds, loop);
-        loop.post(subscription::start);
-        return subscription;
+        LocalSupply supply = new LocalSupply(source, request, subscriber, seams, limits, feeds, loop);
+        loop.post(supply::start);
+        return supply.subscription();
     }
 
     /** Finds the starting point of a subscription that a relay runs, on this node or another. */

@@ -15,12 +15,12 @@
  * <p><b>Reading order.</b> Begin with {@code Reads}, the interface, and {@code StreamReads}, which implements it for
  * one shard. {@code merge.StreamSource} is the access to the three sources, and {@code merge.MergeRead} joins them.
  * {@code merge.RangeRead}, {@code merge.ReverseRead} and {@code merge.TailRead} build on that. Then read {@code
- * follow.StreamSubscription} and {@code follow.StreamFeed}. {@code ParkingSubscription}, {@code ConnectionScheduler} and
+ * StreamSubscription}, {@code follow.LocalSupply} and {@code follow.StreamFeed}. {@code ParkingSubscription}, {@code ConnectionScheduler} and
  * {@code Parking} park quiet subscriptions, and put many on one connection. {@code audit.AuditRead} and {@code
  * audit.StreamVerification} are the checks.
  *
- * <p><b>Subscriptions.</b> There are two <i>engines</i>, which decide if a follower has caught up, and what happens to a
- * slow one. The <i>wrappers</i> around them extend {@code SubscriptionWrapper}, which drops repeated reports.
+ * <p><b>Subscriptions.</b> {@code StreamSubscription} has the states of a subscription, and decides what happens to a slow
+ * one. The <i>wrappers</i> around it extend {@code SubscriptionWrapper}, which drops repeated reports.
  *
  * <pre>
  * session of a WebSocket or an event stream
@@ -28,8 +28,9 @@
  *     FilteredSubscription         with a filter
  *       CollectedSubscription
  *         PendingSubscription      on a server, while the stream is looked up
- *           StreamSubscription     the engine of a server, and of one member of a spread stream
- *         RelayedSubscription      the engine of a cluster
+ *           StreamSubscription
+ *             LocalSupply          on a server, and for one member of a spread stream
+ *             RelayedSupply        in a cluster
  * </pre>
  *
  * <p>{@code SubscriptionContractTest} holds all combinations to one set of rules. They differ in two ways. A relayed

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The subscribers of a {@link Relay} on one event loop. A round serves all of them from the same state of the relay,
  * and subscribers at the same position share one list of events. Belongs to that loop.
  */
-final class Branch implements FanOut.Work<RelayedSubscription> {
+final class Branch implements FanOut.Work<RelayedSupply> {
     /**
      * Most batches that are cached during a round. Subscribers that were slow for a moment need other batches than the
      * rest.
@@ -21,7 +21,7 @@ final class Branch implements FanOut.Work<RelayedSubscription> {
 
     final Relay relay;
     final EventLoop loop;
-    final FanOut<RelayedSubscription> rounds;
+    final FanOut<RelayedSupply> rounds;
 
     private final ReadLimits limits;
     /** The batches of this round, by the number of their first parcel. */
@@ -71,8 +71,8 @@ final class Branch implements FanOut.Work<RelayedSubscription> {
     }
 
     @Override
-    public void serve(RelayedSubscription member) {
-        member.run();
+    public void serve(RelayedSupply member) {
+        member.subscription.wake();
     }
 
     @Override
@@ -84,7 +84,7 @@ final class Branch implements FanOut.Work<RelayedSubscription> {
     }
 
     @Override
-    public boolean hasLeft(RelayedSubscription member) {
+    public boolean hasLeft(RelayedSupply member) {
         return member.isClosed();
     }
 }

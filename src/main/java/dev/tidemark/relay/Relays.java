@@ -87,15 +87,14 @@ public final class Relays {
     /** See {@link Reads#subscribe}. */
     public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
         EventLoop loop = loops.loop();
-        RelayedSubscription subscription = new RelayedSubscription(this, name, request, subscriber, loop);
+        RelayedSupply supply = new RelayedSupply(this, name, request, subscriber, loop);
         subscriptions.incrementAndGet();
-        starts.find(loop, name, request, subscription);
-        return subscription;
+        starts.find(loop, name, request, supply);
+        return supply.subscription;
     }
 
     /** @param latest true if {@code start} is the stream's end, where a new relay can begin */
-    synchronized Branch join(
-            ShardReads.Start start, View view, boolean latest, EventLoop loop, RelayedSubscription member) {
+    synchronized Branch join(ShardReads.Start start, View view, boolean latest, EventLoop loop, RelayedSupply member) {
         Relay.Key key = new Relay.Key(start.stream(), view);
         Relay relay = relays.get(key);
         if (relay == null) {

@@ -18,25 +18,25 @@ final class Starts {
     private final Upstream upstream;
     private final CallLimiter limiter;
     /** An entry is changed only on its own loop. */
-    private final Map<Key, List<RelayedSubscription>> waiting = new ConcurrentHashMap<>();
+    private final Map<Key, List<RelayedSupply>> waiting = new ConcurrentHashMap<>();
 
     Starts(Upstream upstream, CallLimiter limiter) {
         this.upstream = upstream;
         this.limiter = limiter;
     }
 
-    void find(EventLoop loop, StreamName name, SubscribeRequest request, RelayedSubscription subscription) {
+    void find(EventLoop loop, StreamName name, SubscribeRequest request, RelayedSupply subscription) {
         Key key = new Key(loop, name, request);
-        List<RelayedSubscription> alike = waiting.computeIfAbsent(key, first -> new ArrayList<>());
+        List<RelayedSupply> alike = waiting.computeIfAbsent(key, first -> new ArrayList<>());
         alike.add(subscription);
         if (alike.size() == 1) {
             limiter.of(name).enter(loop, () -> call(key, alike));
         }
     }
 
-    private void call(Key key, List<RelayedSubscription> alike) {
+    private void call(Key key, List<RelayedSupply> alike) {
         waiting.remove(key);
-        alike.removeIf(RelayedSubscription::isClosed);
+        alike.removeIf(RelayedSupply::isClosed);
         if (alike.isEmpty()) {
             limiter.of(key.name).leave();
             return;

@@ -7,8 +7,8 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.read.follow.LocalSupply;
 import dev.tidemark.read.follow.StreamFeeds;
-import dev.tidemark.read.follow.StreamSubscription;
 import dev.tidemark.read.follow.SubscriptionStart;
 import dev.tidemark.read.merge.RangeRead;
 import dev.tidemark.read.merge.SeamRead;
@@ -362,9 +362,9 @@ final class ReadSimulation {
                 random.nextInt(4) == 0 ? SubscribeRequest.Slow.SKIP : SubscribeRequest.Slow.ARCHIVE);
         recorder.onCaughtUp = () -> assertThat(
                 !recorder.reached.isBefore(tailNow()), "caught up at " + recorder.reached + ", not at " + tailNow());
-        StreamSubscription subscription = new StreamSubscription(source, request, recorder, seams, pace, feeds, world);
-        world.post(subscription::start);
-        subscribed.add(new Subscribed(recorder, subscription));
+        LocalSupply supply = new LocalSupply(source, request, recorder, seams, pace, feeds, world);
+        world.post(supply::start);
+        subscribed.add(new Subscribed(recorder, supply.subscription()));
         checks.add(() -> {
             answers++;
             String what = request + " was given " + recorder.given + " and " + recorder.gaps + ": " + recorder.said;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks a follower that gets provisional events in the order of arrival. A {@link MergeRead} ends at the frontier, so
  * this class holds the follower's position from there on. It also decides when the follower gets a {@code sealed}
- * notice, the message that events up to the frontier are final now. Owned by a {@link StreamSubscription}, on the
+ * notice, the message that events up to the frontier are final now. Owned by a {@link LocalSupply}, on the
  * subscriber's loop.
  *
  * <p>The subscription uses this class as follows:

@@ -3,7 +3,7 @@ package dev.tidemark.read.follow;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.StreamSubscription;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.merge.MergeRead;
 import dev.tidemark.read.merge.SeamRead;
@@ -13,21 +13,19 @@ import java.util.List;
 
 /**
  * Delivers events and gaps to a subscriber in order, and tracks the subscriber's position. Owned by a {@link
- * StreamSubscription}, on the subscriber's loop. A subscriber may end its subscription within any call, and gets
+ * LocalSupply}, on the subscriber's loop. A subscriber may end its subscription within any call, and gets
  * nothing more after that.
  */
 final class Delivery {
     private final StreamSource source;
-    private final SubscribeRequest request;
     private final Subscriber subscriber;
     private final StreamSubscription owner;
 
     /** The position up to which everything is delivered. */
     private Position through = Position.ZERO;
 
-    Delivery(StreamSource source, SubscribeRequest request, Subscriber subscriber, StreamSubscription owner) {
+    Delivery(StreamSource source, Subscriber subscriber, StreamSubscription owner) {
         this.source = source;
-        this.request = request;
         this.subscriber = subscriber;
         this.owner = owner;
     }
@@ -89,10 +87,6 @@ final class Delivery {
     private void deliver(Gap gap, boolean done) {
         Position earliest = SeamRead.earliest(source);
         through = done ? Position.max(through, gap.to()) : through;
-        subscriber.gap(gap, earliest);
-        // A SKIPPED gap never closes the subscription, because the subscriber asked to skip when it is slow.
-        if (request.closeOnGap() && gap.reason() != Gap.Reason.SKIPPED && !owner.isClosed()) {
-            owner.end(source.gone(gap.reason()).with("reason", gap.reason().text()));
-        }
+        owner.deliver(gap, earliest);
     }
 }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *       the same list, so the events are selected once, and their encoding can be shared.
  * </ol>
  */
-final class StreamFeed implements FanOut.Work<StreamSubscription> {
+final class StreamFeed implements FanOut.Work<LocalSupply> {
     /**
      * Number of positions whose events are cached during a round. One isn't enough, because followers that were slow
      * for a moment are at other positions than the rest.
@@ -38,7 +38,7 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
     private final LiveStream stream;
     private final EventLoop loop;
     private final ReadLimits limits;
-    private final FanOut<StreamSubscription> rounds;
+    private final FanOut<LocalSupply> rounds;
     /** Ends the registration with the stream; null until the first member joins. */
     private @Nullable Runnable unfollow;
     /** Shows deletions and erasures how far the live members are. */
@@ -73,7 +73,7 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
         return loop;
     }
 
-    void join(StreamSubscription member) {
+    void join(LocalSupply member) {
         rounds.join(member);
         if (unfollow == null) {
             unfollow = stream.follow(this::request);
@@ -112,7 +112,7 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
     }
 
     @Override
-    public void serve(StreamSubscription member) {
+    public void serve(LocalSupply member) {
         member.advance(snapshot);
     }
 
@@ -128,8 +128,8 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
     }
 
     @Override
-    public boolean hasLeft(StreamSubscription member) {
-        return member.isClosed();
+    public boolean hasLeft(LocalSupply member) {
+        return member.subscription().isClosed();
     }
 
     /**
@@ -172,8 +172,8 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
     /** Ends all subscriptions, because the server stops. Each subscriber gets the cursor to resume from. */
     void stop() {
         Problem stopping = new Problem(Problem.Kind.UNAVAILABLE, "the server is stopping; reconnect with the cursor");
-        for (StreamSubscription member : rounds.members()) {
-            member.end(stopping);
+        for (LocalSupply member : rounds.members()) {
+            member.subscription().end(stopping);
         }
     }
 }

@@ -16,7 +16,9 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class StreamFeeds {
     private final Map<Key, StreamFeed> feeds = new ConcurrentHashMap<>();
     private final AtomicLong subscriptions = new AtomicLong();
-    private final AtomicLong behind = new AtomicLong();
+    /** Counts the subscriptions that are reading history. */
+    final AtomicLong behind = new AtomicLong();
+
     private final Clock clock;
     private final ReadLimits limits;
 
@@ -41,7 +43,7 @@ public final class StreamFeeds {
         this.limits = limits;
     }
 
-    StreamFeed join(LiveStream stream, EventLoop loop, StreamSubscription member) {
+    StreamFeed join(LiveStream stream, EventLoop loop, LocalSupply member) {
         StreamFeed feed =
                 feeds.computeIfAbsent(new Key(loop, stream.id()), key -> new StreamFeed(stream, loop, clock, limits));
         feed.join(member);

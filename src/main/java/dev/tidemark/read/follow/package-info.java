@@ -1,5 +1,5 @@
 /**
- * Subscriptions, and the provisional events of the live view. Begin with {@code StreamSubscription}.
+ * Subscriptions, and the provisional events of the live view. Begin with {@code LocalSupply}.
  *
  * <p><b>Words.</b> A <i>follower</i> is a subscription that has reached the stream's end. A <i>sealed notice</i>
  * reports to a subscriber that events up to the frontier are final.

@@ -8,9 +8,11 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.ReadProblems;
 import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamSubscription;
+import dev.tidemark.read.StreamSubscription.Pace;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
-import dev.tidemark.read.Subscription;
+import dev.tidemark.read.Supply;
 import dev.tidemark.read.View;
 import dev.tidemark.read.merge.MergePage;
 import dev.tidemark.read.merge.MergeRead;
@@ -26,49 +28,25 @@ import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Takes one subscriber through a stream: first through its history, then along the tail as that grows. The subscriber
- * is a client's WebSocket or SSE session. Everything runs on the subscriber's loop.
- *
- * <pre>
- *  RESOLVING ──start found, hello──> CATCHING_UP ──at the tail, caughtUp──> FOLLOWING
- *                                         ^                                    |
- *                                         '──── too far behind, fellBehind ────'
- *  any ──close, deleted, problem──> CLOSED
- * </pre>
+ * Supplies a subscription from the memory and the storage of the stream's own shard. Everything runs on the subscriber's loop.
  *
  * <ol>
- *   <li>RESOLVING finds the position at which the request begins.
- *   <li>CATCHING_UP reads the history page by page with a {@link MergeRead}.
- *   <li>FOLLOWING takes new events from memory. The {@link StreamFeed} calls {@link #advance} when the stream changes.
+ *   <li>{@link #start} finds the position at which the request begins.
+ *   <li>The history is read page by page with a {@link MergeRead}.
+ *   <li>New events come from memory. The {@link StreamFeed} calls {@link #advance} when the stream changes.
  * </ol>
- *
- * <p>In the drawing, {@code hello}, {@code caughtUp} and {@code fellBehind} are calls to the {@link Subscriber}.
- *
  * <p>A follower usually gets final events in id order, and the merge-read stays its cursor ({@link #follow}). With
  * several stripes or an acceptance window, an event becomes final only some time after its arrival. A subscriber that
  * asks for the <i>live view</i> doesn't wait for that. It gets provisional events in the order of arrival, and an
  * {@link ArrivalCursor} holds its position ({@link #followArrivals}).
- *
- * <p>The subscriber is <i>writable</i> while its connection has room. Events are read only then, so no page waits in
- * memory. A follower that isn't writable gets nothing, and falls behind if too many events come meanwhile
- * ({@link #fallBehind}). A subscription that the client has paused stays where it is.
  */
-public final class StreamSubscription implements Subscription {
-    private static final Logger log = LoggerFactory.getLogger(StreamSubscription.class);
+public final class LocalSupply implements Supply {
     /** Failed reads in a row after which the subscription ends. */
     private static final int ATTEMPTS_MAX = 30;
 
-    private enum State {
-        RESOLVING,
-        CATCHING_UP,
-        FOLLOWING,
-        CLOSED
-    }
-
+    private final StreamSubscription subscription;
     private final StreamSource source;
     private final SubscribeRequest request;
     private final Subscriber subscriber;
@@ -87,24 +65,11 @@ public final class StreamSubscription implements Subscription {
 
     private final ArrivalCursor arrivals = new ArrivalCursor();
 
-    private State state = State.RESOLVING;
     /** The read of final events. While a page is being read, its cursor is ahead of {@link #delivery}. */
     private MergeRead merge;
 
-    /** True from the client's {@link #pause} to its {@link #resume}. */
-    private boolean paused;
-
-    /** True while the search for the start, or the read of a page, is running. Only one runs at a time. */
+    /** True while the read of a page is running. Only one runs at a time. */
     private boolean reading;
-
-    /** True while a slow subscriber waits to skip to the tail, which it does once it is writable again. */
-    private boolean skipping;
-
-    /**
-     * True if the history has ended, but {@code caughtUp} wasn't reported yet. In the live view, the subscriber must
-     * get the provisional events first.
-     */
-    private boolean caughtUpIsDue;
 
     /** True during the pause before a failed read is retried. */
     private boolean waitingToRetry;
@@ -117,7 +82,7 @@ public final class StreamSubscription implements Subscription {
     /** Number of reads in a row that have failed. */
     private int attempts;
 
-    public StreamSubscription(
+    public LocalSupply(
             StreamSource source,
             SubscribeRequest request,
             Subscriber subscriber,
@@ -132,90 +97,67 @@ public final class StreamSubscription implements Subscription {
         this.limits = limits;
         this.feeds = feeds;
         merge = new MergeRead(source, ReaderPosition.at(Position.ZERO), /* fromEarliest= */ true, Position.MAX);
-        delivery = new Delivery(source, request, subscriber, this);
+        subscription = new StreamSubscription(source.stream().name(), request, subscriber, limits, feeds.behind, this);
+        delivery = new Delivery(source, subscriber, subscription);
         feed = feeds.join(source.stream(), loop, this);
     }
 
-    private void enter(State next) {
-        // Count the subscriptions that read history, for the metrics.
-        if ((state == State.CATCHING_UP) != (next == State.CATCHING_UP)) {
-            feeds.behind(next == State.CATCHING_UP ? 1 : -1);
+    public StreamSubscription subscription() {
+        return subscription;
+    }
+
+    private boolean isClosed() {
+        return subscription.isClosed();
+    }
+
+    @Override
+    public void step() {
+        if (!subscription.isFollowing()) {
+            catchUp();
+            return;
         }
-        state = next;
-    }
-
-    boolean isClosed() {
-        return state == State.CLOSED;
-    }
-
-    /** Runs the next step of the current state. */
-    private void run() {
-        guarded(() -> {
-            switch (state) {
-                case RESOLVING -> resolve();
-                case CATCHING_UP -> catchUp();
-                case FOLLOWING -> followOn();
-                case CLOSED -> {}
-            }
-        });
-    }
-
-    /**
-     * Runs a step. An exception, for example from the subscriber, ends this subscription, and not the others of its
-     * feed.
-     */
-    private void guarded(Runnable step) {
-        try {
-            step.run();
-        } catch (RuntimeException e) {
-            log.error("a subscription to {} failed while {}", source.stream().name(), state, e);
-            if (!isClosed()) {
-                end(ReadProblems.ofSubscription(e));
-            }
+        StreamSnapshot snapshot = source.snapshot();
+        if (snapshot.isOpen()) {
+            follow(snapshot);
+        } else if (!subscription.isPaused()) {
+            // The stream has closed meanwhile, so memory has no events.
+            subscription.returnToHistory();
         }
     }
 
-    // ---- RESOLVING
+    // ---- the start
 
     /** Starts the subscription. Called once, on the loop. */
     public void start() {
-        run();
-    }
-
-    private void resolve() {
-        if (reading) {
-            return;
+        if (!isClosed()) {
+            subscription.run(() -> SubscriptionStart.find(source, request, limits)
+                    .onComplete(found -> subscription.run(() -> resolved(found))));
         }
-        reading = true;
-        SubscriptionStart.find(source, request, limits).onComplete(found -> guarded(() -> resolved(found)));
     }
 
     private void resolved(AsyncResult<SubscriptionStart> found) {
-        reading = false;
         if (isClosed()) {
             return;
         }
         if (found.failed()) {
-            end(ReadProblems.ofSubscription(found.cause()));
+            subscription.end(ReadProblems.ofSubscription(found.cause()));
             return;
         }
         SubscriptionStart start = found.result();
         merge = new MergeRead(source, start.readerPosition(), start.fromEarliest(), Position.MAX);
         delivery.movedTo(merge.cursor());
-        enter(State.CATCHING_UP);
-        subscriber.hello(source.stream().id(), cursor(), seam());
+        subscription.begin(source.stream().id(), seam());
         Gap gap = start.gap();
         if (gap != null && !isClosed()) {
             delivery.deliver(gap);
         }
         deliverProvisional(start.first());
-        run();
     }
 
-    // ---- CATCHING_UP
+    // ---- the history
 
     private void catchUp() {
-        if (paused || reading || waitingToRetry || !subscriber.writable()) {
+        if (reading || waitingToRetry || !subscription.acceptsEvents()) {
             return;
         }
         ClientMemory memory = source.memory();
@@ -235,7 +177,7 @@ public final class StreamSubscription implements Subscription {
                         room -> isClosed()
                                 ? Future.<MergePage>failedFuture("the subscriber has gone")
                                 : merge.next(limits.batchEvents(), limits.batchBytes()))
-                .onComplete(next -> guarded(() -> read(next, permit.end())));
+                .onComplete(next -> subscription.run(() -> read(next, permit.end())));
     }
 
     /**
@@ -250,10 +192,10 @@ public final class StreamSubscription implements Subscription {
         }
         if (next.failed()) {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
-        } else if (paused || !isInTime) {
+        } else if (subscription.isPaused() || !isInTime) {
             // The subscriber can't take the page now, and a pause may last for ever and must hold no memory.
             discardPage();
-            run();
+            subscription.wake();
         } else if (!source.stream().isOurs() && !next.result().events().isEmpty()) {
             // Another owner may have erased these events.
             discardPage();
@@ -276,26 +218,18 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         switch (page.end()) {
-            case MORE -> feed.loop().post(this::run);
+            case MORE -> feed.loop().post(subscription::wake);
             case UNREACHABLE -> beginRetryPause();
             case REACHED -> {
-                enter(State.FOLLOWING);
+                subscription.reachTail();
                 feed.requestMore();
                 StreamSnapshot snapshot = source.snapshot();
-                caughtUpIsDue = true;
                 // The history ends at the frontier. If this subscriber is still owed provisional events above it,
                 // followArrivals() reports caughtUp after delivering them.
                 if (!deliversOnArrival(snapshot) || !snapshot.tail().isAfter(merge.cursor())) {
-                    reportCaughtUp();
+                    subscription.reportCaughtUp();
                 }
             }
-        }
-    }
-
-    private void reportCaughtUp() {
-        if (caughtUpIsDue && !isClosed()) {
-            caughtUpIsDue = false;
-            subscriber.caughtUp(cursor());
         }
     }
 
@@ -304,7 +238,7 @@ public final class StreamSubscription implements Subscription {
         if (problem.kind().retryable() && attempts < ATTEMPTS_MAX) {
             beginRetryPause();
         } else {
-            end(problem);
+            subscription.end(problem);
         }
     }
 
@@ -316,39 +250,27 @@ public final class StreamSubscription implements Subscription {
 
     private void endRetryPause() {
         waitingToRetry = false;
-        run();
+        subscription.wake();
     }
 
-    // ---- FOLLOWING
+    // ---- the tail
 
     /**
      * Reacts to a change of the stream: new events, its deletion, or a live log that became reachable or unreachable.
      */
     void advance(StreamSnapshot snapshot) {
-        guarded(() -> {
+        subscription.run(() -> {
             if (isClosed()) {
                 return;
             }
             if (source.isDeleted()) {
-                end(source.deleted());
-            } else if (state == State.FOLLOWING && snapshot.isOpen()) {
+                subscription.end(source.deleted());
+            } else if (subscription.isFollowing() && snapshot.isOpen()) {
                 follow(snapshot);
             } else if (waitingToRetry && waitingForLiveLog && liveLogReachable()) {
                 endRetryPause();
             }
         });
-    }
-
-    /**
-     * Goes on following. If the stream has closed meanwhile, memory has no events, so the subscription reads history.
-     */
-    private void followOn() {
-        StreamSnapshot snapshot = source.snapshot();
-        if (snapshot.isOpen()) {
-            follow(snapshot);
-        } else {
-            returnToHistory();
-        }
     }
 
     /** Delivers at most one batch of new events from the snapshot, or finds that the subscriber has fallen behind. */
@@ -361,19 +283,16 @@ public final class StreamSubscription implements Subscription {
         if (!end.isAfter(merge.cursor())) {
             return;
         }
-        boolean writable = !paused && subscriber.writable();
-        if (!writable) {
+        if (!subscription.acceptsEvents()) {
             source.stream().recordReadDepth(LiveStream.FOLLOWED_EVENTS);
         }
-        if (paused) {
+        if (subscription.isPaused()) {
             return;
         }
-        boolean tooFar = !writable && snapshot.countAfter(merge.cursor()) > limits.lagEventsMax();
-        // The subscriber has fallen behind if its next event has left memory, if it still waits to skip ahead, or if
-        // its connection is blocked and too many events have piled up.
-        if (!snapshot.covers(merge.cursor()) || skipping || tooFar) {
-            fallBehind(snapshot, writable);
-        } else if (writable) {
+        Pace pace = subscription.pace(!snapshot.covers(merge.cursor()), () -> snapshot.countAfter(merge.cursor()));
+        if (pace == Pace.SKIP) {
+            delivery.deliver(List.of(), List.of(merge.skipTo(snapshot)), merge);
+        } else if (pace == Pace.DELIVER) {
             List<Slice> events = feed.eventsAfter(snapshot, merge.cursor());
             if (events.isEmpty()) {
                 // The snapshot's end has moved without an event, for example to the end of a loss. Move the cursor
@@ -396,27 +315,25 @@ public final class StreamSubscription implements Subscription {
 
     /** Delivers events above the frontier as they arrive, because the merge-read ends at the frontier. */
     private void followArrivals(StreamSnapshot snapshot) {
-        if (paused) {
+        if (subscription.isPaused()) {
             return;
         }
         // "at" is null on the first call after the history. The position then comes from the merge-read. A position
         // has two parts: all events up to through() are delivered, and so are all arrivals up to floors().
         ReaderPosition at = arrivals.now;
         ReaderPosition now = at == null ? arrivals.after(merge, snapshot) : at;
-        boolean writable = subscriber.writable();
         // True if memory still has every arrival that the subscriber lacks.
         boolean covered = snapshot.coversArrivals(now.floors(), now.through());
         if (at == null && !covered) {
             // Some events have become final since the merge-read ended, so the merge-read goes on with those.
-            enter(State.CATCHING_UP);
-            run();
+            subscription.readOn();
             return;
         }
         arrivals.now = now;
-        boolean tooFar = !writable && arrivals.lag(snapshot) > limits.lagEventsMax();
-        if (!covered || skipping || tooFar) {
-            fallBehind(snapshot, writable);
-        } else if (writable) {
+        Pace pace = subscription.pace(!covered, () -> arrivals.lag(snapshot));
+        if (pace == Pace.SKIP) {
+            skipArrivals(snapshot);
+        } else if (pace == Pace.DELIVER) {
             ArrivalPage next = feed.arrivedAfter(snapshot, now);
             snapshot.gaps(now.through(), next.readerPosition().through()).forEach(delivery::deliver);
             if (isClosed()) {
@@ -435,7 +352,7 @@ public final class StreamSubscription implements Subscription {
                 feed.requestMore();
                 return;
             }
-            reportCaughtUp();
+            subscription.reportCaughtUp();
             // Everything in the snapshot is delivered, so the subscriber may learn which events are final now.
             if (!isClosed() && arrivals.takeNoticeIfDue(snapshot.frontier())) {
                 subscriber.sealed(snapshot.frontier());
@@ -456,35 +373,26 @@ public final class StreamSubscription implements Subscription {
         subscriber.events(VisibleEvents.ofArrivals(source, events));
     }
 
-    /** Treats a subscriber that can't keep up as its request says: serves it from storage, skips ahead, or closes. */
-    private void fallBehind(StreamSnapshot snapshot, boolean writable) {
-        switch (request.slow()) {
-            case ARCHIVE -> returnToHistory();
-            case SKIP -> {
-                // Skip only when the connection can take the gap. Until then the tail moves on, and one gap covers it
-                // all.
-                skipping = !writable;
-                if (writable && deliversOnArrival(snapshot)) {
-                    // Jump past all arrivals, and report everything up to the newest event as skipped. Delivering the
-                    // gap moves the position to that event. Set it back to the frontier, because late events may still
-                    // arrive between the two.
-                    Position from = delivery.through();
-                    moveTo(ReaderPosition.after(snapshot));
-                    arrivals.hasAll(snapshot);
-                    delivery.deliver(new Gap(from, Position.max(from, snapshot.tail()), Gap.Reason.SKIPPED));
-                    delivery.movedTo(snapshot.frontier());
-                    reportCaughtUp();
-                } else if (writable) {
-                    delivery.deliver(List.of(), List.of(merge.skipTo(snapshot)), merge);
-                }
-            }
-            case CLOSE -> end(ReadProblems.tooSlow());
-        }
+    /**
+     * Jumps past all arrivals, and reports everything up to the newest event as skipped. Delivering the gap moves the
+     * position to that event. It is set back to the frontier, because late events may still arrive between the two.
+     */
+    private void skipArrivals(StreamSnapshot snapshot) {
+        Position from = delivery.through();
+        moveTo(ReaderPosition.after(snapshot));
+        arrivals.hasAll(snapshot);
+        delivery.deliver(new Gap(from, Position.max(from, snapshot.tail()), Gap.Reason.SKIPPED));
+        delivery.movedTo(snapshot.frontier());
+        subscription.reportCaughtUp();
     }
 
-    /** Returns from following the tail to reading history, at the subscriber's position. */
-    private void returnToHistory() {
-        Cursor cursor = cursor();
+    @Override
+    public boolean hasLostTail() {
+        return arrivals.now == null && !source.snapshot().covers(merge.cursor());
+    }
+
+    @Override
+    public void leaveTail() {
         ReaderPosition from = arrivals.now;
         arrivals.now = null;
         if (from != null) {
@@ -493,48 +401,13 @@ public final class StreamSubscription implements Subscription {
             merge = new MergeRead(source, from, /* fromEarliest= */ false, Position.MAX);
             delivery.movedTo(from.through());
         }
-        enter(State.CATCHING_UP);
-        subscriber.fellBehind(cursor);
-        run();
     }
 
     // ---- all states
 
-    /** Ends the subscription, and reports the error to the subscriber. */
-    void end(Problem problem) {
-        if (!isClosed()) {
-            close();
-            subscriber.closed(source.explained(problem), cursor());
-        }
-    }
-
     @Override
-    public void drained() {
-        run();
-    }
-
-    @Override
-    public void pause() {
-        paused = true;
-    }
-
-    @Override
-    public void resume() {
-        if (!paused) {
-            return;
-        }
-        paused = false;
-        guarded(() -> {
-            if (state == State.FOLLOWING
-                    && arrivals.now == null
-                    && !source.snapshot().covers(merge.cursor())) {
-                // The next event has left memory during the pause. The subscriber asked for the pause, so it doesn't
-                // count as slow: read the history instead of skipping or closing.
-                returnToHistory();
-            } else {
-                run();
-            }
-        });
+    public Problem explained(Problem problem) {
+        return source.explained(problem);
     }
 
     @Override
@@ -555,9 +428,6 @@ public final class StreamSubscription implements Subscription {
 
     @Override
     public void close() {
-        if (!isClosed()) {
-            enter(State.CLOSED);
-            feeds.leave(source.stream(), feed);
-        }
+        feeds.leave(source.stream(), feed);
     }
 }

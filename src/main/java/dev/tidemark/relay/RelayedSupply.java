@@ -9,52 +9,38 @@ import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadProblems;
 import dev.tidemark.read.SealedNotices;
 import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamSubscription;
+import dev.tidemark.read.StreamSubscription.Pace;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
+import dev.tidemark.read.Supply;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.FollowerClaims;
 import io.vertx.core.AsyncResult;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Takes one subscriber through a stream that a {@link Relay} follows. The subscriber is served from the relay's ring whenever
- * the ring has all events that the subscriber lacks, and by an {@link CatchUpRead} until then.
- *
- * <pre>
- *  CATCHING_UP ──at the tail, caughtUp──> FOLLOWING
- *       ^                                    |
- *       '──── too far behind, fellBehind ────'
- * </pre>
- *
- * A paused subscription stays where it is. One that isn't writable gets nothing, and falls behind if too many events come meanwhile.
- * Everything runs on the subscriber's loop.
+ * Supplies a subscription to a stream that a {@link Relay} follows. The subscriber is served from the relay's ring
+ * whenever the ring has all events that the subscriber lacks, and by a {@link CatchUpRead} until then. Everything runs on
+ * the subscriber's loop.
  */
-final class RelayedSubscription implements Subscription {
-    private static final Logger LOG = LoggerFactory.getLogger(RelayedSubscription.class);
-
-    private enum State {
-        RESOLVING,
-        CATCHING_UP,
-        FOLLOWING,
-        CLOSED
-    }
+final class RelayedSupply implements Supply {
 
     /** @param relayCalls number of the relay's calls that had begun before the start was known */
     private record Begun(ShardReads.Start start, Branch branch, long relayCalls) {}
 
+    final StreamSubscription subscription;
+
     private final Relays relays;
-    private final StreamName name;
     private final SubscribeRequest request;
     private final Subscriber subscriber;
     private final EventLoop loop;
     private final SealedNotices notices = new SealedNotices();
 
-    private State state = State.RESOLVING;
     private @Nullable Begun begun;
     private Cursor at = Subscription.NOWHERE;
     /** The subscriber's position in the ring; null while the ring can't serve the subscriber. */
@@ -68,56 +54,16 @@ final class RelayedSubscription implements Subscription {
     /** True while the subscriber is to begin at the earliest event, and hasn't begun. */
     private boolean fromEarliest;
 
-    private boolean paused;
-    private boolean skipping;
-    /** True within {@link #guarded}: a subscriber may call back while it is called. */
-    private boolean running;
-
-    private boolean runAgain;
-
-    RelayedSubscription(
-            Relays relays, StreamName name, SubscribeRequest request, Subscriber subscriber, EventLoop loop) {
+    RelayedSupply(Relays relays, StreamName name, SubscribeRequest request, Subscriber subscriber, EventLoop loop) {
         this.relays = relays;
-        this.name = name;
         this.request = request;
         this.subscriber = subscriber;
         this.loop = loop;
-    }
-
-    private void enter(State next) {
-        if ((state == State.CATCHING_UP) != (next == State.CATCHING_UP)) {
-            relays.catchingUp.addAndGet(next == State.CATCHING_UP ? 1 : -1);
-        }
-        state = next;
+        subscription = new StreamSubscription(name, request, subscriber, relays.limits, relays.catchingUp, this);
     }
 
     boolean isClosed() {
-        return state == State.CLOSED;
-    }
-
-    /** Runs all steps that are possible now. */
-    void run() {
-        runAgain = true;
-        if (!running) {
-            guarded(() -> {});
-        }
-    }
-
-    /** Runs a step, and the further ones that are due. An exception from a session ends only its own subscription. */
-    private void guarded(Runnable first) {
-        running = true;
-        try {
-            first.run();
-            while (runAgain && begun != null && !isClosed()) {
-                runAgain = false;
-                step(begun);
-            }
-        } catch (RuntimeException e) {
-            LOG.error("a subscription to {} failed while {}", name, state, e);
-            end(ReadProblems.ofSubscription(e));
-        } finally {
-            running = false;
-        }
+        return subscription.isClosed();
     }
 
     // ---- the start
@@ -127,9 +73,9 @@ final class RelayedSubscription implements Subscription {
             return;
         }
         if (found.succeeded()) {
-            guarded(() -> greet(found.result()));
+            subscription.run(() -> greet(found.result()));
         } else {
-            end(ReadProblems.ofSubscription(found.cause()));
+            subscription.end(ReadProblems.ofSubscription(found.cause()));
         }
     }
 
@@ -140,33 +86,33 @@ final class RelayedSubscription implements Subscription {
         at = start.cursor();
         fromEarliest = start.fromEarliest();
         notices.knows(at.position());
-        enter(State.CATCHING_UP);
-        subscriber.hello(start.stream(), at, start.seam());
+        subscription.begin(start.stream(), start.seam());
         Gap gap = start.gap();
         if (gap != null && !isClosed()) {
-            deliver(gap, start.seam().earliest());
+            subscription.deliver(gap, start.seam().earliest());
         }
         if (!start.first().isEmpty() && !isClosed()) {
             notices.delivered(SealedNotices.highestProvisional(start.first()));
             subscriber.events(start.first());
         }
-        if (latest && acceptsEvents()) {
+        if (latest && subscription.acceptsEvents()) {
             caughtUp();
         }
-        runAgain = true;
     }
 
     // ---- the way through the stream
 
-    private void step(Begun of) {
+    @Override
+    public void step() {
+        Begun of = Objects.requireNonNull(begun);
         Relay relay = of.branch.relay;
         Problem problem = relay.problem() == null && catchUp != null ? catchUp.problem() : relay.problem();
         if (problem != null) {
             drainRing(of);
-            end(problem);
+            subscription.end(problem);
             return;
         }
-        if (paused) {
+        if (subscription.isPaused()) {
             // A pause may last for ever, so nothing is kept for it.
             endOwnRead();
             return;
@@ -193,7 +139,7 @@ final class RelayedSubscription implements Subscription {
     private void drainRing(Begun of) {
         Relay.RelayState last = of.branch.relay.news();
         Ring.Mark from = last == null || mark != null ? mark : last.ring().markOf(at);
-        if (state == State.FOLLOWING && last != null && from != null && !skipping) {
+        if (subscription.isFollowing() && last != null && from != null && !subscription.isSkipping()) {
             var unused = deliverRing(of, last, from);
         }
     }
@@ -204,7 +150,7 @@ final class RelayedSubscription implements Subscription {
      */
     private boolean hasPassedErased(Seam seam) {
         Seam.Erased erased = seam.erased();
-        return state == State.FOLLOWING
+        return subscription.isFollowing()
                 || ((erased == null || !at.position().isBefore(erased.highest()))
                         && (seam.missingMembers().isEmpty() || !at.position().isBefore(seam.frontier())));
     }
@@ -215,17 +161,13 @@ final class RelayedSubscription implements Subscription {
      * subscriber's own read can find that end.
      */
     private boolean knowsEnd(Begun of, Relay.RelayState news) {
-        return state == State.FOLLOWING || of.start.seam().liveEvents() > 0 || news.call() > of.relayCalls;
-    }
-
-    private boolean acceptsEvents() {
-        return !paused && !isClosed() && subscriber.writable();
+        return subscription.isFollowing() || of.start.seam().liveEvents() > 0 || news.call() > of.relayCalls;
     }
 
     private void readAlone(Begun of) {
         if (catchUp == null) {
             Feed feed = relays.upstream.open(of.start, fromEarliest ? null : at, request.view(), FollowerClaims.NOBODY);
-            catchUp = new CatchUpRead(relays, of.branch, feed, this::run);
+            catchUp = new CatchUpRead(relays, of.branch, feed, subscription::wake);
         }
         CatchUpRead read = catchUp;
         ReadPage page = read.take();
@@ -237,7 +179,7 @@ final class RelayedSubscription implements Subscription {
         }
         if (read.isLate()) {
             endOwnRead();
-            runAgain = true;
+            subscription.wake();
             return;
         }
         fromEarliest &= page.cursor().equals(at);
@@ -246,7 +188,7 @@ final class RelayedSubscription implements Subscription {
         if (page.bounded() && read.beganAfterRelay()) {
             caughtUp();
         }
-        runAgain = true;
+        subscription.wake();
     }
 
     private void endOwnRead() {
@@ -257,18 +199,20 @@ final class RelayedSubscription implements Subscription {
     }
 
     private void readRing(Begun of, Relay.RelayState news, Ring.Mark from) {
-        if (state == State.FOLLOWING && from.number() < news.head().end()) {
-            boolean tooFar =
-                    news.head().events() - from.events() > relays.limits.lagEventsMax() && !subscriber.writable();
-            if (skipping || tooFar || from.number() < news.ring().first()) {
-                fallBehind(of, news);
+        if (subscription.isFollowing() && from.number() < news.head().end()) {
+            Pace pace = subscription.pace(
+                    from.number() < news.ring().first(), () -> news.head().events() - from.events());
+            if (pace == Pace.SKIP) {
+                skipTo(of.branch.relay.cursorRules, news);
+            }
+            if (pace != Pace.DELIVER) {
                 return;
             }
         }
         if (deliverRing(of, news, from)
-                && state == State.CATCHING_UP
+                && !subscription.isFollowing()
                 && hasAllSinceStart(of, news)
-                && acceptsEvents()) {
+                && subscription.acceptsEvents()) {
             caughtUp();
         }
     }
@@ -278,11 +222,11 @@ final class RelayedSubscription implements Subscription {
         CursorRules cursorRules = of.branch.relay.cursorRules;
         long end = news.head().end();
         long next = from.number();
-        while (next < end && acceptsEvents()) {
+        while (next < end && subscription.acceptsEvents()) {
             Ring.Batch batch = of.branch.batch(news, next);
             if (batch == null) {
-                mark = state == State.FOLLOWING ? mark : null;
-                runAgain = true;
+                mark = subscription.isFollowing() ? mark : null;
+                subscription.wake();
                 return false;
             }
             mark = batch.next();
@@ -311,10 +255,8 @@ final class RelayedSubscription implements Subscription {
     }
 
     private void caughtUp() {
-        if (state == State.CATCHING_UP) {
-            enter(State.FOLLOWING);
-            subscriber.caughtUp(at);
-        }
+        subscription.reachTail();
+        subscription.reportCaughtUp();
     }
 
     private void deliver(Parcel parcel) {
@@ -325,7 +267,7 @@ final class RelayedSubscription implements Subscription {
             if (gap == null) {
                 subscriber.events(piece.events());
             } else {
-                deliver(gap, parcel.earliest());
+                subscription.deliver(gap, parcel.earliest());
             }
             if (isClosed()) {
                 return;
@@ -337,28 +279,7 @@ final class RelayedSubscription implements Subscription {
         }
     }
 
-    private void deliver(Gap gap, Position earliest) {
-        subscriber.gap(gap, earliest);
-        if (request.closeOnGap() && gap.reason() != Gap.Reason.SKIPPED) {
-            end(ReadProblems.gone(at.generation(), gap.reason(), earliest)
-                    .with("reason", gap.reason().text()));
-        }
-    }
-
     // ---- slow subscribers
-
-    private void fallBehind(Begun of, Relay.RelayState news) {
-        switch (request.slow()) {
-            case ARCHIVE -> catchUpAgain();
-            case SKIP -> {
-                skipping = !subscriber.writable();
-                if (!skipping) {
-                    skipTo(of.branch.relay.cursorRules, news);
-                }
-            }
-            case CLOSE -> end(ReadProblems.tooSlow());
-        }
-    }
 
     private void skipTo(CursorRules cursorRules, Relay.RelayState news) {
         Ring.Head head = news.head();
@@ -366,7 +287,7 @@ final class RelayedSubscription implements Subscription {
         at = cursorRules.union(head.cursor(), at);
         mark = new Ring.Mark(head.end(), head.events());
         if (head.highest().isAfter(from)) {
-            deliver(
+            subscription.deliver(
                     new Gap(from, head.highest(), Gap.Reason.SKIPPED),
                     news.seam().earliest());
         }
@@ -375,52 +296,18 @@ final class RelayedSubscription implements Subscription {
         }
     }
 
-    private void catchUpAgain() {
+    @Override
+    public boolean hasLostTail() {
+        Relay.RelayState news = begun == null ? null : begun.branch.news();
+        return news != null && mark != null && mark.number() < news.ring().first();
+    }
+
+    @Override
+    public void leaveTail() {
         mark = null;
-        skipping = false;
-        runAgain = true;
-        enter(State.CATCHING_UP);
-        subscriber.fellBehind(at);
     }
 
     // ---- calls of the session
-
-    private void end(Problem problem) {
-        if (!isClosed()) {
-            close();
-            subscriber.closed(problem, at);
-        }
-    }
-
-    @Override
-    public void drained() {
-        run();
-    }
-
-    @Override
-    public void pause() {
-        paused = true;
-        run();
-    }
-
-    @Override
-    public void resume() {
-        if (!paused) {
-            return;
-        }
-        paused = false;
-        Relay.RelayState news = begun == null ? null : begun.branch.news();
-        if (state == State.FOLLOWING
-                && !running
-                && news != null
-                && mark != null
-                && mark.number() < news.ring().first()) {
-            // The subscriber asked for a pause, so it doesn't count as slow.
-            guarded(this::catchUpAgain);
-        } else {
-            run();
-        }
-    }
 
     @Override
     public Cursor cursor() {
@@ -443,13 +330,10 @@ final class RelayedSubscription implements Subscription {
 
     @Override
     public void close() {
-        if (!isClosed()) {
-            enter(State.CLOSED);
-            endOwnRead();
-            relays.subscriptions.decrementAndGet();
-            if (begun != null) {
-                relays.leave(begun.branch);
-            }
+        endOwnRead();
+        relays.subscriptions.decrementAndGet();
+        if (begun != null) {
+            relays.leave(begun.branch);
         }
     }
 }
