@@ -71,6 +71,15 @@ public record Cursor(Generation generation, Position position, List<Position> fl
         return new Cursor(new Generation(generation), positions.get(0), positions.subList(1, positions.size()));
     }
 
+    /**
+     * The text of a cursor with its position alone; any other text stays as it is. As the end of a range, floors reach beyond events that
+     * the reader hasn't got. That only repeats events in a read, but an erasure would destroy them.
+     */
+    public static String withoutFloors(String text) {
+        Cursor cursor = parseOrNull(text);
+        return cursor == null ? text : new Cursor(cursor.generation, cursor.position).toString();
+    }
+
     private static @Nullable Cursor parseAdopted(CharSequence text) {
         long generation = Base62.parseUnsigned(text, 1, 0);
         long ms = Base62.parse(text, 1 + Base62.DIGITS);
