@@ -522,7 +522,7 @@ public final class Shard {
      * leaves the evidence for the next owner in its fence.
      */
     public Future<Void> beforeHandOver() {
-        return Future.join(storage.beforeHandOver(), resumed(HandOver.CONFIRM_MS))
+        return Future.join(storage.succession().beforeHandOver(), resumed(HandOver.CONFIRM_MS))
                 .onFailure(failure -> mayHideLoss = true)
                 .mapEmpty();
     }
@@ -542,7 +542,7 @@ public final class Shard {
     /** Waits briefly for the stripes that still have to replace a fence which marks a loss. */
     private Future<Boolean> awaitOrdinaryFences() {
         BooleanSupplier areOrdinary = () -> streams.view().stream().noneMatch(KeeperStream::marksRepairableLoss);
-        return areOrdinary.getAsBoolean() || storage.hasEventsOnlyHere()
+        return areOrdinary.getAsBoolean() || storage.succession().hasEventsOnlyHere()
                 ? Future.succeededFuture(false)
                 : until(() -> areOrdinary.getAsBoolean() && !isCutOff(), HandOver.CONFIRM_MS);
     }
@@ -769,7 +769,7 @@ public final class Shard {
 
         @Override
         public boolean hasEventsOnlyHere() {
-            return storage.hasEventsOnlyHere() || liveLog.waitsForTier();
+            return storage.succession().hasEventsOnlyHere() || liveLog.waitsForTier();
         }
 
         @Override
@@ -784,17 +784,17 @@ public final class Shard {
 
         @Override
         public Future<Void> repairRegistry() {
-            return storage.repairRegistry();
+            return storage.succession().repairRegistry();
         }
 
         @Override
         public Future<?> foldOpenStreams() {
-            return storage.foldOpenStreams();
+            return storage.succession().foldOpenStreams();
         }
 
         @Override
         public Future<Void> upload() {
-            return storage.upload();
+            return storage.succession().upload();
         }
 
         @Override
@@ -823,7 +823,7 @@ public final class Shard {
 
         @Override
         public Future<?> writeStopToTier() {
-            return storage.leaveMark();
+            return storage.succession().leaveMark();
         }
 
         @Override

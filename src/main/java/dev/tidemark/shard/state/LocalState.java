@@ -31,7 +31,6 @@ import dev.tidemark.shard.recovery.ProgressMarks;
 import dev.tidemark.shard.recovery.StreamsAhead;
 import dev.tidemark.shard.storage.DiskStorage;
 import dev.tidemark.shard.storage.Storage;
-import dev.tidemark.shard.storage.TieredStorage;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StandingMark;
 import dev.tidemark.tier.owner.UploadedQueue;
@@ -327,7 +326,7 @@ public final class LocalState implements ShardState {
     private static Future<Boolean> askTier(Vertx vertx, Callable<?> check) {
         return TierStart.onWorker(vertx, check)
                 .map(true)
-                .timeout(TieredStorage.FIRST_UPLOAD_WAIT_MS, TimeUnit.MILLISECONDS)
+                .timeout(DiskStorage.FIRST_UPLOAD_WAIT_MS, TimeUnit.MILLISECONDS)
                 .recover(failure -> failure instanceof TimeoutException
                         ? Future.succeededFuture(false)
                         : Future.failedFuture(failure));
@@ -403,10 +402,10 @@ public final class LocalState implements ShardState {
 
     @Override
     public Storage storage(Storage.Dependencies dependencies) {
-        if (dependencies.options().tier() == null) {
-            return new DiskStorage(dependencies);
+        DiskStorage storage = DiskStorage.ofServer(dependencies);
+        if (storage.tier().isEmpty()) {
+            return storage;
         }
-        TieredStorage storage = new TieredStorage(dependencies);
         hasTier = true;
         if (!isUnmarked.getAsBoolean()) {
             isUnmarked = storage.tier().orElseThrow()::isListed;

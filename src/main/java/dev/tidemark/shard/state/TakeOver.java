@@ -24,7 +24,7 @@ import dev.tidemark.shard.interim.EndTable;
 import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.shard.interim.TrustMarker;
 import dev.tidemark.shard.recovery.Evidence;
-import dev.tidemark.shard.storage.ClusterStorage;
+import dev.tidemark.shard.storage.DiskStorage;
 import dev.tidemark.shard.storage.InterimStorage;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StopMark;
@@ -235,7 +235,7 @@ public final class TakeOver {
                 openedState,
                 mayCreate,
                 copies,
-                dependencies -> new ClusterStorage(dependencies, epoch, termNoteText()));
+                dependencies -> DiskStorage.ofCluster(dependencies, epoch, termNoteText()));
     }
 
     /**

@@ -4,16 +4,12 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.RecentDeletions;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.StreamEnd;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.keeper.StreamDirectory;
-import dev.tidemark.read.audit.Audits;
-import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.VertxContexts;
@@ -22,142 +18,95 @@ import dev.tidemark.shard.interim.EndWriter;
 import dev.tidemark.shard.interim.JournalHolds;
 import dev.tidemark.spread.ArchiveCalls;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.sync.TierStop;
+import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage of a cluster's owner. The next owner won't see this disk, so each record is written to Redis first, and
+ * Prepares a {@link DiskStorage} for the next owner of its shard. That owner won't see this disk, so each record is written to Redis first, and
  * an event counts as durable only once the tier has it. Redis also gets the <i>end</i> of each archive, a short
  * summary, from which an interim owner can serve.
  */
-public final class ClusterStorage extends TieredStorage {
+final class ClusterPart implements Succession {
     /** Longest wait for Redis to confirm that the voucher is withdrawn. */
     private static final long CONFIRM_MS = 3_000;
 
-    private final RedisRecords records;
-    private final RegistryResync registryResync;
-    private final EndWriter ends;
-    /** Keeps each journal in Redis from its newest snapshot on, so that an interim owner can load the groups. */
-    private final JournalHolds holds;
+    /** See {@link DiskStorage#ofCluster}. */
+    record Owner(long epoch, String note) {}
 
-    private final TierRules rules;
+    private final DiskStorage disk;
+    private final Storage.Dependencies dependencies;
+    private final TierSync tier;
+    private final TierStop stop;
+
+    final RedisRecords records;
+    private final RegistryResync registryResync;
+    final EndWriter ends;
+    /** Keeps each journal in Redis from its newest snapshot on, so that an interim owner can load the groups. */
+    final JournalHolds holds;
+
+    final TierRules rules;
 
     /** The shard's recent deletions, until they have those of earlier owners. */
     private volatile @Nullable RecentDeletions unfilled;
 
-    /**
-     * @param epoch number of this owner
-     * @param note this owner's URL and term, as text, which the next owner finds in the voucher
-     */
-    public ClusterStorage(Dependencies dependencies, long epoch, String note) {
-        super(dependencies);
+    ClusterPart(DiskStorage disk, TierPart uploads, Owner owner) {
+        this.disk = disk;
+        dependencies = disk.dependencies;
+        tier = uploads.sync;
+        stop = uploads.stop;
         records = new RedisRecords(
                 dependencies,
-                store,
-                this::streams,
+                disk.store,
+                disk::streams,
                 this::removeFromTier,
                 stream -> Future.succeededFuture(tier.isPurging(stream)),
                 tier::awaitTombstones);
-        registryResync = new RegistryResync(dependencies, records, this::streams);
+        registryResync = new RegistryResync(dependencies, records, disk::streams);
         ends = new EndWriter(
-                dependencies.liveLog().ends(), epoch, note, new ForEnds(), CallerContext.of(dependencies.vertx()));
+                dependencies.liveLog().ends(),
+                owner.epoch,
+                owner.note,
+                new ForEnds(),
+                CallerContext.of(dependencies.vertx()));
         holds = new JournalHolds(dependencies.liveLog());
         // Beyond the tier's rules, a trim needs the stream's end in Redis, and must spare what a journal holds.
-        TierRules ofTier = super.rules();
+        TierRules ofTier = uploads.rules;
         rules = new TierRules(
                 holds.limit(ends::trimmable), ofTier.prunable(), ofTier.leavable(), ofTier.localMaxAgeMs());
     }
 
     // ---- events
 
-    @Override
-    public TierRules rules() {
-        return rules;
-    }
-
-    @Override
-    public ArchiveReader reader(LiveStream stream) {
+    ArchiveReader reader(LiveStream stream) {
         // The last argument limits the watermark that clients see to the one that an interim owner would show.
-        return tier.over(archive(stream.id()), stream, ends::shown);
-    }
-
-    /** An interim owner knows only the events that the stream's end in Redis covers. */
-    @Override
-    Position keptThrough(LiveStream stream) {
-        return ends.trimmable(stream.id());
-    }
-
-    @Override
-    boolean mayLoseNewStreams() {
-        return dependencies.liveLog().replicas().needWitness();
+        return tier.over(disk.archive(stream.id()), stream, ends::shown);
     }
 
     /** Waits for the upload, and then tries to write the stream's end, so that clients see the new watermark. */
-    @Override
     Future<Void> keepFolded(LiveStream stream, Position through) {
         return tier.awaitUpload(stream, through)
                 .compose(kept -> ends.catchUp((KeeperStream) stream).otherwiseEmpty());
     }
 
-    /** Schedules a write of the stream's end. The uploaded events may be trimmed only after that write. */
-    @Override
-    void uploaded(KeeperStream stream) {
-        ends.copied(stream);
-    }
-
-    /** A journal keeps its entries, because an interim owner loads the groups from Redis. */
-    @Override
-    StreamKeys.Left leftInRedis(KeeperStream stream) {
-        return stream.name().isJournal() ? StreamKeys.Left.ENTRIES : super.leftInRedis(stream);
-    }
-
-    @Override
-    Future<Void> beforeIdle(KeeperStream stream) {
-        return ends.writeBeforeIdle(stream);
-    }
-
-    @Override
-    public Future<Boolean> hold(LiveStream journal, Position first) {
-        return holds.hold(journal, first);
-    }
-
-    @Override
-    public Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
+    Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
         return dependencies
                 .vertx()
                 .executeBlocking(
                         () -> new ArchiveCalls.Sizes(
-                                Pruning.size(folders.archive(stream), fileBytes), tier.size(stream, segmentBytes)),
+                                Pruning.size(disk.folders.archive(stream), fileBytes), tier.size(stream, segmentBytes)),
                         false);
     }
 
     // ---- records
 
-    @Override
-    public RecordStore records() {
-        return records;
-    }
-
     private Future<Void> removeFromTier(StreamRecord record, Future<Void> fromDisk) {
         tier.owesTombstone(record.id(), false);
         return fromDisk.onComplete(removed -> tier.purgeLater(record.id(), record.stripes()))
                 .compose(removed -> tier.storeTombstone(record.id()));
-    }
-
-    /** Removes the tombstone on disk at once, because Redis keeps the authoritative one. */
-    @Override
-    void settleTombstone(StreamId stream, int stripes) {
-        holds.forget(stream);
-        dependencies.opened().records().remove(stream);
-    }
-
-    @Override
-    Future<Void> dropTombstone(StreamId stream) {
-        return records.dropTombstone(stream);
     }
 
     // ---- start
@@ -168,8 +117,7 @@ public final class ClusterStorage extends TieredStorage {
      * isn't mounted. Unlike a single server, the shard doesn't test which requests the store supports, because the node
      * has done that.
      */
-    @Override
-    public Future<?> firstListing() {
+    Future<?> firstListing() {
         for (StreamRecord stream : dependencies.opened().listing().unfinished()) {
             tier.owesTombstone(stream.id(), false);
             tier.purgeLater(stream.id(), stream.stripes());
@@ -177,9 +125,7 @@ public final class ClusterStorage extends TieredStorage {
         return tier.upload().compose(checked -> tier.reached()).compose(reached -> tier.copyQueue());
     }
 
-    @Override
-    public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
-        super.attach(catalog, streams, retention);
+    void attach(Catalog catalog) {
         unfilled = catalog.deletions;
     }
 
@@ -195,17 +141,14 @@ public final class ClusterStorage extends TieredStorage {
                 });
     }
 
-    @Override
-    public void beginWork(Audits audits) {
-        super.beginWork(audits);
-        BackgroundWork work = dependencies.work();
+    void beginWork(BackgroundWork work) {
         work.repeatQuietly("the tombstones in the tier can't be listed", this::fillDeletions);
         long eraseWithinMs = dependencies.options().eraseWithinMs();
         work.every(
                 Math.min(BackgroundWork.SELDOM_MS, eraseWithinMs / 4),
                 "old tombstones stay in the tier",
                 () -> work.awaited(tier.sweepTombstones(eraseWithinMs)));
-        streams().watch(ends::changed);
+        disk.streams().watch(ends::changed);
         work.every(BackgroundWork.OFTEN_MS, "the ends of streams can't be written", () -> {
             ends.writeDue();
             return Future.succeededFuture();
@@ -228,9 +171,9 @@ public final class ClusterStorage extends TieredStorage {
 
     @Override
     public Future<?> foldOpenStreams() {
-        return Future.join(streams().view().stream()
+        return Future.join(disk.streams().view().stream()
                 .filter(stream -> stream.snapshot().isOpen())
-                .map(fold::foldAll)
+                .map(disk.fold::foldAll)
                 .toList());
     }
 
@@ -242,30 +185,26 @@ public final class ClusterStorage extends TieredStorage {
     @Override
     public Future<?> leaveMark() {
         return tier.newStop()
-                .leaveMark(dependencies.ids().handOverText(streams().view()));
+                .leaveMark(dependencies.ids().handOverText(disk.streams().view()));
     }
 
-    @Override
-    public Future<?> save(long timeoutMs) {
-        return foldRemaining(timeoutMs)
-                .andThen(folded -> nameWindows())
-                // The marker of a clean stop will say that the tier has all events, until the next owner's claim
-                // replaces it. An interim owner could accept events before its claim is stored. So withdraw the
-                // voucher, without which there is no interim owner.
-                .compose(folded -> stopsInOrder && stop.hasCopied()
-                        ? VertxContexts.timeout(ends.withdraw(), CONFIRM_MS)
-                        : Future.<Void>succeededFuture())
-                .onFailure(failure -> stopsInOrder = false);
+    /**
+     * The marker of a clean stop will say that the tier has all events, until the next owner's claim replaces it. An
+     * interim owner could accept events before its claim is stored. So this withdraws the voucher, without which there is
+     * no interim owner.
+     */
+    Future<Void> withdrawIfCopied() {
+        return stop.hasCopied() ? VertxContexts.timeout(ends.withdraw(), CONFIRM_MS) : Future.succeededFuture();
     }
 
     /** Logs the streams whose acceptance windows still hold unfolded events. */
-    private void nameWindows() {
+    void nameWindows() {
         TierStop.name(
                 "only Redis has the events in the acceptance window of",
-                streams().view().stream()
+                disk.streams().view().stream()
                         .filter(stream -> stream.settings().acceptanceWindowMs() > 0)
                         .filter(stream ->
-                                stream.newest().isAfter(fold.status(stream).watermark()))
+                                stream.newest().isAfter(disk.fold.status(stream).watermark()))
                         .map(stream -> stream.name().toString())
                         .toList());
     }
@@ -273,22 +212,22 @@ public final class ClusterStorage extends TieredStorage {
     private final class ForEnds implements EndWriter.Ports {
         @Override
         public @Nullable KeeperStream find(StreamName name) {
-            return streams().find(name);
+            return disk.streams().find(name);
         }
 
         @Override
         public Iterator<String> youngNames() {
-            return young.queue().catalog().namesFrom("");
+            return disk.young.queue().catalog().namesFrom("");
         }
 
         @Override
         public Collection<KeeperStream> awake() {
-            return streams().view();
+            return disk.streams().view();
         }
 
         @Override
         public Future<StreamEnd> endOf(KeeperStream stream) {
-            return fold.endOf(stream, local -> tier.over(local, stream, SafeMark.NOT_NEEDED));
+            return disk.fold.endOf(stream, local -> disk.withTier(stream, local));
         }
 
         @Override
@@ -298,7 +237,7 @@ public final class ClusterStorage extends TieredStorage {
 
         @Override
         public void noted(KeeperStream stream) {
-            mayTrim(stream);
+            disk.mayTrim(stream);
         }
 
         @Override

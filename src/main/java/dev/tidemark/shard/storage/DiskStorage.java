@@ -11,6 +11,7 @@ import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.erase.ErasureTargets;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -31,18 +32,23 @@ import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.IdleRound;
 import dev.tidemark.retention.LifetimeRound;
 import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.retention.TierRules;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.shard.state.OpenedState;
+import dev.tidemark.spread.ArchiveCalls;
 import dev.tidemark.stream.AdoptedKeyState;
 import dev.tidemark.stream.Folds;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Executors;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -50,15 +56,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The storage of a single server: the fold, and archives in the data directory. An event counts as durable once it is
- * folded. A direct stream's archive is its folder, and a young stream's ends in the shared queue. {@link #store} hides
+ * The storage of a shard that has a data directory: the fold, and the archives.
+ * A direct stream's archive is its folder, and a young stream's ends in the shared queue. {@link #store} hides
  * that difference from the rest of the shard.
  *
- * <p>{@link TieredStorage} and {@link ClusterStorage} extend this class, and override the package-private rules below.
+ * <p>A {@link TierPart} copies the archives to a tier, and a {@link ClusterPart} prepares for a next owner. The
+ * rules below say what each of them changes.
  * Several rules return a {@link SafeMark}: for each stream, a position above which events must be kept. Without a tier,
  * these marks set no limit.
  */
-public class DiskStorage implements Storage {
+public final class DiskStorage implements Storage {
+    /** Longest wait of a start for its first listing of the tier. */
+    public static final long FIRST_UPLOAD_WAIT_MS = 5_000;
+
     private static final Logger LOG = LoggerFactory.getLogger(DiskStorage.class);
     private static final long AUDIT_BEAT_MS = 500;
 
@@ -81,6 +91,11 @@ public class DiskStorage implements Storage {
      */
     private final @Nullable AofScrubber scrubber;
 
+    /** Null without a tier. */
+    private final @Nullable TierPart tier;
+    /** Null on a single server. A cluster always has a tier. */
+    private final @Nullable ClusterPart cluster;
+
     // Null until attach is called.
     private volatile @Nullable StreamDirectory streams;
     private volatile @Nullable RetentionVerticle retention;
@@ -89,10 +104,24 @@ public class DiskStorage implements Storage {
     private volatile boolean hasRun;
 
     /** True if {@link #close} may record a clean stop: the start had succeeded, and the last fold has left nothing. */
-    volatile boolean stopsInOrder;
+    private volatile boolean stopsInOrder;
 
-    @SuppressWarnings("this-escape") // the fold and the store call back only after the start
-    public DiskStorage(Dependencies dependencies) {
+    /** The storage of a single server, with a tier if its options name one. */
+    public static DiskStorage ofServer(Dependencies dependencies) {
+        return new DiskStorage(dependencies, null);
+    }
+
+    /**
+     * The storage of a cluster's owner.
+     *
+     * @param epoch number of this owner
+     * @param note this owner's URL and term, as text, which the next owner finds in the voucher
+     */
+    public static DiskStorage ofCluster(Dependencies dependencies, long epoch, String note) {
+        return new DiskStorage(dependencies, new ClusterPart.Owner(epoch, note));
+    }
+
+    private DiskStorage(Dependencies dependencies, ClusterPart.@Nullable Owner owner) {
         this.dependencies = dependencies;
         OpenedState opened = dependencies.opened();
         ManagedLiveLog managed = dependencies.managed();
@@ -115,6 +144,8 @@ public class DiskStorage implements Storage {
         ChildRedis child = opened.live().child();
         scrubber =
                 child == null ? null : child.newScrubbing(dependencies.options().eraseWithinMs());
+        tier = dependencies.options().tier() == null ? null : new TierPart(this);
+        cluster = owner == null ? null : new ClusterPart(this, Objects.requireNonNull(tier), owner);
     }
 
     /**
@@ -137,63 +168,99 @@ public class DiskStorage implements Storage {
                         / dependencies.options().shards());
     }
 
-    final StreamDirectory streams() {
+    StreamDirectory streams() {
         return Objects.requireNonNull(streams);
     }
 
-    final RetentionVerticle retention() {
+    RetentionVerticle retention() {
         return Objects.requireNonNull(retention);
     }
 
     // ---- the rules that a tier or a cluster changes
 
     /** Completes when folded events count as archived for clients. */
-    Future<Void> keepFolded(LiveStream stream, Position through) {
-        return Future.succeededFuture();
+    private Future<Void> keepFolded(LiveStream stream, Position through) {
+        return cluster == null ? Future.succeededFuture() : cluster.keepFolded(stream, through);
+    }
+
+    /** Called after an upload that trims wait for. In a cluster, they also wait for the stream's end in Redis. */
+    void uploaded(KeeperStream stream) {
+        if (cluster == null) {
+            mayTrim(stream);
+        } else {
+            cluster.ends.copied(stream);
+        }
+    }
+
+    /** Reports to fold and retention that more of a stream may be trimmed. */
+    void mayTrim(LiveStream stream) {
+        fold.copySeam(stream);
+        retention().copied(stream);
     }
 
     /** The position that uploads must have reached before a young stream becomes idle. */
     SafeMark copied() {
-        return SafeMark.NOT_NEEDED;
+        return tier == null ? SafeMark.NOT_NEEDED : tier.sync.trimmable();
     }
 
     /** The position up to which the shared queue and the journals may drop events. */
-    SafeMark prunable() {
-        return SafeMark.NOT_NEEDED;
+    private SafeMark prunable() {
+        return tier == null ? SafeMark.NOT_NEEDED : tier.sync.prunable();
     }
 
     /** True if the tier has a folder up to a position, or if there is no tier. */
     boolean tierHas(StreamId folder, Position through) {
-        return true;
+        return tier == null || tier.sync.has(folder, through);
     }
 
     /** A reader of a folder that also has the older events from the tier. */
     ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
-        return folder;
+        return tier == null ? folder : tier.sync.over(folder, stream, SafeMark.NOT_NEEDED);
     }
 
     /**
      * The data that an idle stream leaves in Redis. Other programs may read its keys in an external Redis, but the
      * layout of the server's own Redis is private.
      */
-    StreamKeys.Left leftInRedis(KeeperStream stream) {
+    private StreamKeys.Left leftInRedis(KeeperStream stream) {
+        if (stream.name().isJournal()) {
+            // An interim owner loads the groups from Redis.
+            return cluster == null ? StreamKeys.Left.NOTHING : StreamKeys.Left.ENTRIES;
+        }
         boolean keepsKeys = dependencies.opened().live().child() == null && !young.idlesWithoutKeys(stream.id());
-        return keepsKeys && !stream.name().isJournal() ? StreamKeys.Left.KEYS : StreamKeys.Left.NOTHING;
+        return keepsKeys ? StreamKeys.Left.KEYS : StreamKeys.Left.NOTHING;
     }
 
     /** Called before an idle stream leaves the registry. */
-    Future<Void> beforeIdle(KeeperStream stream) {
-        return Future.succeededFuture();
+    private Future<Void> beforeIdle(KeeperStream stream) {
+        return cluster == null ? Future.succeededFuture() : cluster.ends.writeBeforeIdle(stream);
     }
 
     /** Handles a deleted stream's tombstone on disk, once its live log and archive are gone. Blocking I/O. */
-    void settleTombstone(StreamId stream, int stripes) {
-        young.queue().changes().removeWithFolder(stream);
-        dependencies.opened().records().remove(stream);
+    private void settleTombstone(StreamId stream, int stripes) {
+        if (cluster != null) {
+            // Redis keeps the authoritative tombstone.
+            cluster.holds.forget(stream);
+            dependencies.opened().records().remove(stream);
+        } else if (tier != null) {
+            // The tombstone stays until the stream is removed from the tier, so that the next start can finish that.
+            tier.sync.purgeLater(stream, stripes);
+        } else {
+            young.queue().changes().removeWithFolder(stream);
+            dependencies.opened().records().remove(stream);
+        }
+    }
+
+    /** Drops a tombstone, once the tier has nothing of its stream any more. */
+    Future<Void> dropTombstone(StreamId stream) {
+        return cluster == null ? folders.dropTombstone(stream) : cluster.records.dropTombstone(stream);
     }
 
     /** Runs the folds of a stop. True if they have left nothing. */
-    Future<Boolean> foldLast(LastFold last, long timeoutMs) {
+    private Future<Boolean> foldLast(LastFold last, long timeoutMs) {
+        if (tier != null) {
+            return tier.foldLast(last, timeoutMs);
+        }
         // A stream that this process never opened may have unfolded events from a killed one. These can stay in Redis
         // only if the stored acknowledgements would reveal their loss.
         return dependencies.ids().mayLackAcknowledgements()
@@ -210,12 +277,47 @@ public class DiskStorage implements Storage {
 
     @Override
     public Durability durability() {
-        return stream -> Position.min(fold.status(stream).watermark(), copied().of(stream.id()));
+        Durability folded = stream -> Position.min(fold.status(stream).watermark(), copied().of(stream.id()));
+        return tier == null
+                ? folded
+                : new Durability() {
+                    @Override
+                    public Position through(LiveStream stream) {
+                        // An interim owner knows only the events that the stream's end in Redis covers.
+                        return cluster == null ? folded.through(stream) : cluster.ends.trimmable(stream.id());
+                    }
+
+                    @Override
+                    public boolean mayLoseNewStreams() {
+                        var replicas = dependencies.liveLog().replicas();
+                        return cluster == null ? replicas.mayLackWrites() : replicas.needWitness();
+                    }
+
+                    @Override
+                    public Future<?> keepCreation(LiveStream stream) {
+                        return Objects.requireNonNull(tier).sync.keepCreation(stream);
+                    }
+                };
+    }
+
+    @Override
+    public TierRules rules() {
+        return cluster != null ? cluster.rules : tier != null ? tier.rules : TierRules.NONE;
+    }
+
+    @Override
+    public Optional<TierSync> tier() {
+        return tier == null ? Optional.empty() : Optional.of(tier.sync);
     }
 
     @Override
     public RecordStore records() {
-        return store;
+        if (cluster != null) {
+            return cluster.records;
+        }
+        return tier == null
+                ? store
+                : new TierTombstoneRecords(store, tier.sync, young.queue().catalog()::hasTombstone);
     }
 
     @Override
@@ -240,12 +342,12 @@ public class DiskStorage implements Storage {
 
     @Override
     public ArchiveReader reader(LiveStream stream) {
-        return archive(stream.id());
+        return cluster == null ? withTier(stream, archive(stream.id())) : cluster.reader(stream);
     }
 
     @Override
     public Workers tierWorkers(Workers near) {
-        return near;
+        return tier == null ? near : tier.sync.reads;
     }
 
     // ---- start
@@ -267,6 +369,27 @@ public class DiskStorage implements Storage {
         }
         young.addTo(
                 streams, new StreamKeys(dependencies.liveLog(), this::beforeIdle, this::leftInRedis), new ForQueue());
+        if (tier != null) {
+            tier.attach(catalog, streams);
+        }
+        if (cluster != null) {
+            cluster.attach(catalog);
+        }
+    }
+
+    @Override
+    public void repeatErasuresWith(BiFunction<StreamId, Erasure, Future<Void>> repeat) {
+        if (tier != null) {
+            tier.repeatErasuresWith(repeat);
+        }
+    }
+
+    @Override
+    public Future<?> firstListing() {
+        if (cluster != null) {
+            return cluster.firstListing();
+        }
+        return tier == null ? Future.succeededFuture() : tier.firstListing();
     }
 
     @Override
@@ -283,6 +406,9 @@ public class DiskStorage implements Storage {
     public void beginWork(Audits audits) {
         BackgroundWork work = dependencies.work();
         OpenedState opened = dependencies.opened();
+        if (tier != null) {
+            tier.beginWork(work);
+        }
         work.every(AUDIT_BEAT_MS, "streams can't be audited", audits::tick);
         work.every(
                 dependencies.options().keeperLimits().idleMs(),
@@ -306,11 +432,19 @@ public class DiskStorage implements Storage {
         opened.listing().forgetStreams();
         young.beginUpkeep(streams(), store, retention(), prunable());
         hasRun = true;
+        if (cluster != null) {
+            cluster.beginWork(work);
+        }
     }
 
-    /** @see JournalDirectory#deleteStrays */
-    Future<?> deleteStrays(JournalDirectory journals, Predicate<StreamName> mayReturn) {
-        return journals.deleteStrays(mayReturn);
+    /** Keeps the groups of a stream that the tier has, because its folder may just be missing here. */
+    private Future<?> deleteStrays(JournalDirectory journals, Predicate<StreamName> mayReturn) {
+        if (tier == null) {
+            return journals.deleteStrays(mayReturn);
+        }
+        return tier.sync.isListed()
+                ? journals.deleteStrays(mayReturn.or(tier.sync::hasUndeleted))
+                : Future.succeededFuture();
     }
 
     private void closeUnused() {
@@ -367,6 +501,18 @@ public class DiskStorage implements Storage {
     @Override
     public Position durableThrough(LiveStream stream) {
         return Position.min(fold.status(stream).watermark(), prunable().of(stream.id()));
+    }
+
+    @Override
+    public Future<Boolean> hold(LiveStream journal, Position first) {
+        return cluster == null ? Future.succeededFuture(true) : cluster.holds.hold(journal, first);
+    }
+
+    @Override
+    public Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
+        return cluster == null
+                ? Storage.super.sizes(stream, fileBytes, segmentBytes)
+                : cluster.sizes(stream, fileBytes, segmentBytes);
     }
 
     @Override
@@ -512,6 +658,31 @@ public class DiskStorage implements Storage {
     }
 
     @Override
+    public void endUploads() {
+        tier().ifPresent(TierSync::end);
+    }
+
+    @Override
+    public Succession succession() {
+        return cluster == null ? new Succession() {} : cluster;
+    }
+
+    @Override
+    public Future<?> save(long timeoutMs) {
+        return cluster == null
+                ? Future.succeededFuture()
+                : foldRemaining(timeoutMs)
+                        .andThen(folded -> cluster.nameWindows())
+                        .compose(folded -> stopsInOrder ? cluster.withdrawIfCopied() : Future.<Void>succeededFuture())
+                        .onFailure(failure -> stopsInOrder = false);
+    }
+
+    @Override
+    public boolean hasLeftMark() {
+        return tier != null && tier.stop.hasLeftMark();
+    }
+
+    @Override
     public Future<?> foldRemaining(long timeoutMs) {
         LastFold last = new LastFold(dependencies, streams().view(), fold, store);
         return last.quiet()
@@ -525,11 +696,15 @@ public class DiskStorage implements Storage {
 
     @Override
     public Future<?> close() {
-        return dependencies.vertx().executeBlocking(Executors.callable(() -> {
+        Future<?> closed = dependencies.vertx().executeBlocking(Executors.callable(() -> {
             dependencies.opened().archive().end();
             if (stopsInOrder) {
                 dependencies.ids().writeStop(streams().view());
             }
         }));
+        return tier == null
+                ? closed
+                : closed.compose(written ->
+                        tier.stop.leaveMark(dependencies.opened().data().reservation()));
     }
 }

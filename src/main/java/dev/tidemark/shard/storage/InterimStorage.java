@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If Redis loses events meanwhile, this owner can't upload them. The stripe's fence in Redis then has the form that
  * shows the loss to the next owner.
  */
-public final class InterimStorage implements Storage {
+public final class InterimStorage implements Storage, Succession {
     /** Longest wait for Redis in a hand-over. Clients wait meanwhile. */
     private static final long HAND_OVER_MS = 1_000;
 
@@ -197,6 +197,11 @@ public final class InterimStorage implements Storage {
     @Override
     public Future<Void> beforeHandOver() {
         return VertxContexts.timeout(registryResync.ifRedisHasChanged(), HAND_OVER_MS);
+    }
+
+    @Override
+    public Succession succession() {
+        return this;
     }
 
     @Override

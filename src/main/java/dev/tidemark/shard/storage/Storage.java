@@ -49,10 +49,10 @@ import org.jspecify.annotations.Nullable;
  * Stores a shard's events after Redis, and the records of its streams. The shard's state chooses one of four kinds, once:
  *
  * <pre>
- *  DiskStorage      fold and archives                      a single server
- *  TieredStorage    DiskStorage, and uploads               a single server with a tier
- *  ClusterStorage   TieredStorage, and the ends in Redis   a cluster's owner
- *  InterimStorage   the ends alone                         an interim owner
+ *  DiskStorage                             fold and archives        a single server
+ *    with a TierPart                       and uploads              a single server with a tier
+ *    with a TierPart and a ClusterPart     and the ends in Redis    a cluster's owner
+ *  InterimStorage                          the ends alone           an interim owner
  * </pre>
  *
  * An <i>end</i> is a summary of a stream's archive. The default methods suit a storage that has no tier. Start and stop
@@ -198,34 +198,9 @@ public interface Storage extends FinalStop {
         return Future.failedFuture(InterimLimits.needsTier(stream.name()));
     }
 
-    // ---- a stop after which another owner continues; HandOver.Ports describes the steps
+    // ---- a stop after which another owner continues
 
-    /** Makes sure that the next owner finds the records of all streams, unless an upload does that. */
-    default Future<Void> beforeHandOver() {
-        return Future.succeededFuture();
-    }
-
-    default Future<Void> repairRegistry() {
-        return Future.succeededFuture();
-    }
-
-    /** True if Redis has lost events that the tier lacks, so that only this disk may have them. */
-    default boolean hasEventsOnlyHere() {
-        return false;
-    }
-
-    default Future<?> foldOpenStreams() {
-        return Future.succeededFuture();
-    }
-
-    default Future<Void> upload() {
-        return Future.failedFuture("an interim owner uploads nothing");
-    }
-
-    /** Writes the marker of a clean stop to the tier, if the tier has every event. */
-    default Future<?> leaveMark() {
-        return Future.succeededFuture();
-    }
+    Succession succession();
 
     void endFolds();
 

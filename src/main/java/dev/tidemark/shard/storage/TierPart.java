@@ -2,27 +2,19 @@ package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveCount;
-import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.QueueComparison;
 import dev.tidemark.archive.shared.UnseenEntries;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.Catalog;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Units;
-import dev.tidemark.keeper.Durability;
-import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.keeper.StreamVisits;
-import dev.tidemark.read.audit.Audits;
-import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
 import dev.tidemark.runtime.RemovalLog;
-import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
@@ -44,31 +36,31 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The storage of a single server that copies its archives to a tier. The disk stays authoritative, so the tier may be
- * unreachable.
+ * Copies the archives of a {@link DiskStorage} to a tier. On a single server the disk stays authoritative, so the tier
+ * may be unreachable.
  *
  * <p>A {@link SafeMark} returns a position for each stream: here the one up to which the tier has the stream.
  */
-public class TieredStorage extends DiskStorage {
-    private static final Logger LOG = LoggerFactory.getLogger(TieredStorage.class);
-
-    /** Longest wait of a start for its first listing of the tier. */
-    public static final long FIRST_UPLOAD_WAIT_MS = 5_000;
+final class TierPart {
+    private static final Logger LOG = LoggerFactory.getLogger(TierPart.class);
 
     /** A deletion that waits for the tier takes up to 512 bytes, and all of them a sixteenth of the heap. */
     private static final int HEAP_BYTES_A_DELETION = 16 * 512;
 
-    final TierSync tier;
+    final TierSync sync;
     /** Uploads the remaining events at a stop, and writes the marker of a clean stop to the tier. */
     final TierStop stop;
 
-    private final TierRules rules;
+    final TierRules rules;
+
+    private final DiskStorage disk;
+    private final Storage.Dependencies dependencies;
+    private final YoungQueue young;
 
     /**
      * Chooses the streams that a round of uploads checks: the changed ones, and some others. Null before
@@ -85,11 +77,13 @@ public class TieredStorage extends DiskStorage {
     /** Null before {@link #repeatErasuresWith}. */
     private volatile @Nullable BiFunction<StreamId, Erasure, Future<Void>> repeatErasures;
 
-    public TieredStorage(Dependencies dependencies) {
-        super(dependencies);
+    TierPart(DiskStorage disk) {
+        this.disk = disk;
+        dependencies = disk.dependencies;
+        young = disk.young;
         TierSync.Options options = Objects.requireNonNull(dependencies.options().tier());
         ObjectStore store = dependencies.machine().store(options.url());
-        tier = new TierSync(
+        sync = new TierSync(
                 dependencies.vertx(),
                 options,
                 store,
@@ -98,74 +92,28 @@ public class TieredStorage extends DiskStorage {
                 dependencies.options().shards(),
                 new ForUploads(),
                 dependencies.clock());
-        stop = tier.newStop();
+        stop = sync.newStop();
         dependencies
                 .opened()
                 .listing()
                 .unfinished()
                 .forEach(deleted ->
-                        tier.owesTombstone(deleted.id(), young.queue().catalog().hasTombstone(deleted.id())));
+                        sync.owesTombstone(deleted.id(), young.queue().catalog().hasTombstone(deleted.id())));
         dependencies.opened().young().own().stream()
                 .findFirst()
                 .ifPresent(queue ->
                         young.queue().inTier().setCopy(new UploadedQueue(store, queue.id(), dependencies.clock())));
-        rules = new TierRules(tier.trimmable(), tier.prunableFiles(), tier.removableLocally(), options.localMaxAgeMs());
+        rules = new TierRules(sync.trimmable(), sync.prunableFiles(), sync.removableLocally(), options.localMaxAgeMs());
         if (options.localMaxAgeMs() != Units.NONE) {
-            dependencies.opened().archive().moveFilesWhen(tier::has);
+            dependencies.opened().archive().moveFilesWhen(sync::has);
         }
     }
 
-    // ---- the rules that a cluster changes
-
-    /** Called after an upload that trims wait for. */
-    void uploaded(KeeperStream stream) {
-        mayTrim(stream);
-    }
-
-    /** Drops a tombstone, once the tier has nothing of its stream any more. */
-    Future<Void> dropTombstone(StreamId stream) {
-        return folders.dropTombstone(stream);
-    }
-
-    /** See {@link Durability#through}. */
-    Position keptThrough(LiveStream stream) {
-        return super.durability().through(stream);
-    }
-
-    /** See {@link Durability#mayLoseNewStreams}. */
-    boolean mayLoseNewStreams() {
-        return dependencies.liveLog().replicas().mayLackWrites();
-    }
-
-    // ---- in addition to the disk
-
-    @Override
-    public Durability durability() {
-        return new Durability() {
-            @Override
-            public Position through(LiveStream stream) {
-                return keptThrough(stream);
-            }
-
-            @Override
-            public boolean mayLoseNewStreams() {
-                return TieredStorage.this.mayLoseNewStreams();
-            }
-
-            @Override
-            public Future<?> keepCreation(LiveStream stream) {
-                return tier.keepCreation(stream);
-            }
-        };
-    }
-
-    @Override
-    public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
-        super.attach(catalog, streams, retention);
+    void attach(Catalog catalog, StreamDirectory streams) {
         long deletionsMax = dependencies.machine().heapBytes()
                 / HEAP_BYTES_A_DELETION
                 / dependencies.options().shards();
-        catalog.checkCreationsWith(() -> tier.mayCreate(deletionsMax));
+        catalog.checkCreationsWith(() -> sync.mayCreate(deletionsMax));
         StreamVisits ofUploads =
                 new StreamVisits(streams.view(), dependencies.machine().visitsMax());
         visits = ofUploads;
@@ -188,7 +136,7 @@ public class TieredStorage extends DiskStorage {
                 uncopied.add(stream);
             }
             if (forgetIfCopied(stream) && stream.snapshot(0).isOpen()) {
-                uploaded(stream);
+                disk.uploaded(stream);
             }
         } else if (stream.isDeleted()) {
             // A deleted stream waits for no upload.
@@ -199,7 +147,7 @@ public class TieredStorage extends DiskStorage {
     /** Forgets a stream that waits for no further upload of the shared queue. False if it waits, or was forgotten. */
     private boolean forgetIfCopied(KeeperStream stream) {
         synchronized (uncopied) {
-            return (!young.queue().catalog().has(stream.id()) || young.isCopied(stream.id(), copied()))
+            return (!young.queue().catalog().has(stream.id()) || young.isCopied(stream.id(), disk.copied()))
                     && uncopied.remove(stream);
         }
     }
@@ -213,102 +161,27 @@ public class TieredStorage extends DiskStorage {
         for (KeeperStream stream : waiting) {
             var unused = forgetIfCopied(stream);
             if (!stream.isIdle() && !stream.isDeleted()) {
-                uploaded(stream);
+                disk.uploaded(stream);
             }
         }
     }
 
-    /** Reports to fold and retention that more of a stream may be trimmed. */
-    final void mayTrim(LiveStream stream) {
-        fold.copySeam(stream);
-        retention().copied(stream);
-    }
-
-    @Override
-    public RecordStore records() {
-        return new TierTombstoneRecords(store, tier, young.queue().catalog()::hasTombstone);
-    }
-
-    @Override
-    public TierRules rules() {
-        return rules;
-    }
-
-    @Override
-    SafeMark copied() {
-        return tier.trimmable();
-    }
-
-    @Override
-    SafeMark prunable() {
-        return tier.prunable();
-    }
-
-    @Override
-    boolean tierHas(StreamId folder, Position through) {
-        return tier.has(folder, through);
-    }
-
-    @Override
-    ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
-        return tier.over(folder, stream, SafeMark.NOT_NEEDED);
-    }
-
-    /** Keeps the tombstone until the stream is removed from the tier, so that the next start can finish that. */
-    @Override
-    void settleTombstone(StreamId stream, int stripes) {
-        tier.purgeLater(stream, stripes);
-    }
-
-    @Override
-    public ArchiveReader reader(LiveStream stream) {
-        return tier.over(archive(stream.id()), stream, SafeMark.NOT_NEEDED);
-    }
-
-    @Override
-    public Workers tierWorkers(Workers near) {
-        return tier.reads;
-    }
-
-    @Override
-    public Optional<TierSync> tier() {
-        return Optional.of(tier);
-    }
-
     /** Waits for the tier only briefly; clients are served even if it doesn't respond. */
-    @Override
-    public Future<?> firstListing() {
-        tier.tryStoreWithBeats();
-        Future<?> compared = tier.upload().compose(listed -> Future.join(List.copyOf(erasingAgain.values())));
-        return Future.any(compared, dependencies.vertx().timer(FIRST_UPLOAD_WAIT_MS));
+    Future<?> firstListing() {
+        sync.tryStoreWithBeats();
+        Future<?> compared = sync.upload().compose(listed -> Future.join(List.copyOf(erasingAgain.values())));
+        return Future.any(compared, dependencies.vertx().timer(DiskStorage.FIRST_UPLOAD_WAIT_MS));
     }
 
-    @Override
-    public void repeatErasuresWith(BiFunction<StreamId, Erasure, Future<Void>> repeat) {
+    void repeatErasuresWith(BiFunction<StreamId, Erasure, Future<Void>> repeat) {
         repeatErasures = repeat;
     }
 
-    @Override
-    public void beginWork(Audits audits) {
-        BackgroundWork work = dependencies.work();
-        work.every(BackgroundWork.OFTEN_MS, "the tier can't be written", () -> work.awaited(tier.beat()));
-        super.beginWork(audits);
+    void beginWork(BackgroundWork work) {
+        work.every(BackgroundWork.OFTEN_MS, "the tier can't be written", () -> work.awaited(sync.beat()));
     }
 
-    /** Keeps the groups of a stream that the tier has, because its folder may just be missing here. */
-    @Override
-    Future<?> deleteStrays(JournalDirectory journals, Predicate<StreamName> mayReturn) {
-        return tier.isListed()
-                ? super.deleteStrays(journals, mayReturn.or(tier::hasUndeleted))
-                : Future.succeededFuture();
-    }
-
-    @Override
-    public void endUploads() {
-        tier.end();
-    }
-
-    @Override
+    /** Runs the folds of a stop, and uploads the rest. True if the folds have left nothing. */
     Future<Boolean> foldLast(LastFold last, long timeoutMs) {
         Future<Boolean> folded = last.ofAllStreams(timeoutMs);
         // Wait for moves, idling and compactions in progress: they still write, and the marker of a clean stop needs
@@ -317,22 +190,11 @@ public class TieredStorage extends DiskStorage {
         return stop.copyRest(written, timeoutMs).transform(copied -> folded);
     }
 
-    @Override
-    public Future<?> close() {
-        return super.close()
-                .compose(written -> stop.leaveMark(dependencies.opened().data().reservation()));
-    }
-
-    @Override
-    public boolean hasLeftMark() {
-        return stop.hasLeftMark();
-    }
-
     /** The uploader's access to this shard. {@link TierSync.Ports} describes the operations. */
     private final class ForUploads implements TierSync.Ports {
         @Override
         public Collection<? extends LiveStream> streams() {
-            return TieredStorage.this.streams().view();
+            return disk.streams().view();
         }
 
         @Override
@@ -377,7 +239,7 @@ public class TieredStorage extends DiskStorage {
                 sources.add(new TierUpload.Source(
                         id,
                         stream.settings(),
-                        () -> store.folder(id),
+                        () -> disk.store.folder(id),
                         ((KeeperStream) stream).record().revision(),
                         stream.archiveCut().segments(),
                         Position.ZERO,
@@ -394,7 +256,7 @@ public class TieredStorage extends DiskStorage {
         @Override
         public Map<StreamId, ArchiveCount> idleFolders() {
             Map<StreamId, ArchiveCount> bases = young.queue().catalog().bases();
-            bases.keySet().removeIf(stream -> TieredStorage.this.streams().isAwake(stream.name()));
+            bases.keySet().removeIf(stream -> disk.streams().isAwake(stream.name()));
             return bases;
         }
 
@@ -411,7 +273,7 @@ public class TieredStorage extends DiskStorage {
 
         @Override
         public boolean has(StreamId stream) {
-            return TieredStorage.this.streams().find(stream) != null;
+            return disk.streams().find(stream) != null;
         }
 
         @Override
@@ -432,12 +294,12 @@ public class TieredStorage extends DiskStorage {
         @Override
         public QueueComparison compareUnseen(SafeMark copied) {
             return young.queue().inTier().compareUnseen(id -> {
-                KeeperStream stream = TieredStorage.this.streams().find(id);
+                KeeperStream stream = disk.streams().find(id);
                 return stream == null || stream.isDeleted()
                         ? null
                         : new UnseenEntries.Present(
                                 stream.record(),
-                                reader(stream),
+                                disk.reader(stream),
                                 copied.of(id),
                                 stream.snapshot().tail());
             });
@@ -450,7 +312,7 @@ public class TieredStorage extends DiskStorage {
 
         @Override
         public SafeMark withYoung(SafeMark ofSources) {
-            return young.withYoung(ofSources, TieredStorage.this::tierHas);
+            return young.withYoung(ofSources, disk::tierHas);
         }
 
         @Override
@@ -459,9 +321,9 @@ public class TieredStorage extends DiskStorage {
                 queueUploaded();
                 return;
             }
-            KeeperStream stream = TieredStorage.this.streams().find(id);
+            KeeperStream stream = disk.streams().find(id);
             if (stream != null) {
-                uploaded(stream);
+                disk.uploaded(stream);
             }
         }
 
@@ -477,7 +339,7 @@ public class TieredStorage extends DiskStorage {
                     .compose(gone -> Future.fromCompletionStage(
                             young.queue().changes().remove(stream),
                             dependencies.vertx().getOrCreateContext()))
-                    .compose(removed -> dropTombstone(stream));
+                    .compose(removed -> disk.dropTombstone(stream));
         }
 
         @Override
@@ -499,7 +361,9 @@ public class TieredStorage extends DiskStorage {
         @Override
         public boolean hasAllAcknowledged(LiveStream stream) {
             return LastFold.hasAll(
-                    stream, archive(stream.id()).count(), dependencies.ids().ids.acknowledged());
+                    stream,
+                    disk.archive(stream.id()).count(),
+                    dependencies.ids().ids.acknowledged());
         }
     }
 }
