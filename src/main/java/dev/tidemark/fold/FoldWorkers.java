@@ -84,7 +84,7 @@ public final class FoldWorkers implements Folds, ArchivedState {
      * @param withTier wraps the stream's archive in a reader that includes the events in the tier
      */
     public Future<StreamEnd> endOf(LiveStream stream, UnaryOperator<ArchiveReader> withTier) {
-        return of(stream.id()).endOf(stream, withTier);
+        return of(stream.id()).archives.endOf(stream, withTier);
     }
 
     /** The worker that handles a stream. */
@@ -94,24 +94,24 @@ public final class FoldWorkers implements Folds, ArchivedState {
 
     @Override
     public Future<Position> fold(LiveStream stream) {
-        return of(stream.id()).fold(stream);
+        return of(stream.id()).turns.fold(stream);
     }
 
     @Override
     public void foldJointly(List<LiveStream> streams, Outcomes outcomes) {
         streams.stream()
                 .collect(Collectors.groupingBy(stream -> of(stream.id()), LinkedHashMap::new, Collectors.toList()))
-                .forEach((lane, its) -> lane.foldJointly(its, outcomes));
+                .forEach((lane, its) -> lane.joint.foldJointly(its, outcomes));
     }
 
     @Override
     public Future<Position> foldAll(LiveStream stream) {
-        return of(stream.id()).foldAll(stream);
+        return of(stream.id()).turns.foldAll(stream);
     }
 
     @Override
     public Future<Position> prune(LiveStream stream, Position olderThan, long bytesMax) {
-        return of(stream.id()).prune(stream, olderThan, bytesMax);
+        return of(stream.id()).archives.prune(stream, olderThan, bytesMax);
     }
 
     @Override
@@ -121,21 +121,21 @@ public final class FoldWorkers implements Folds, ArchivedState {
 
     @Override
     public Future<Archived> recover(LiveStream stream, int stripe) {
-        return of(stream.id()).recover(stream, stripe);
+        return of(stream.id()).archives.recover(stream, stripe);
     }
 
     @Override
     public Future<@Nullable Event> newest(LiveStream stream) {
-        return of(stream.id()).newest(stream);
+        return of(stream.id()).archives.newest(stream);
     }
 
     @Override
     public Future<Position> watermarkInRedis(LiveStream stream) {
-        return of(stream.id()).copiedSeam(stream);
+        return of(stream.id()).archives.copiedSeam(stream);
     }
 
     @Override
     public Future<List<StoredRequest>> requests(LiveStream stream, int stripe) {
-        return of(stream.id()).requests(stream, stripe);
+        return of(stream.id()).archives.requests(stream, stripe);
     }
 }

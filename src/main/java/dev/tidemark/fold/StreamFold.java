@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fold's state for one stream. {@link FoldCycle} does the work, and {@link FoldVerticle} schedules it. Only the
+ * The fold's state for one stream. {@link FoldCycle} does the work, and {@link FoldTurns} schedules it. Only the
  * stream's lane may use this object, except that any thread may read {@link #status}. The fields form four groups:
  *
  * <ul>

@@ -12,8 +12,9 @@
  * archive <i>accounts for</i> an ordinal if it has the event, or a record that the ordinal is void or lost.
  *
  * <p><b>Reading order.</b> Begin with {@code FoldCycle}, the steps of one fold, and {@code StreamFold}, their state.
- * {@code SliceCheck} finds missing events, and {@code TrimPlanner} finds the position of a trim. {@code FoldVerticle}
- * and {@code FoldQueue} schedule the cycles, and {@code JointFold} folds many slow streams in one job. {@code
+ * {@code SliceCheck} finds missing events, and {@code TrimPlanner} finds the position of a trim. {@code FoldTurns}
+ * and {@code FoldQueue} schedule the cycles of a {@code FoldVerticle},
+ * and {@code JointFold} folds many slow streams in one job. {@code
  * StreamStore} creates, changes and deletes streams. The other classes serve restarts and repairs.
  *
  * <p><b>Invariants.</b> {@code trimmed ≤ W ≤ frontier}, and W is published only after the fsync. Trims go by id,
