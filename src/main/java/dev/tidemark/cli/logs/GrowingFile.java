@@ -41,6 +41,18 @@ final class GrowingFile {
     /** The position after which the next lines lie, with its file. The index is {@link #CURRENT}, or that of an earlier position. */
     private record Source(int index, LogPosition position, LogFile file) {}
 
+    /** The state of the current file, once all its whole lines are read. */
+    private enum AtEnd {
+        /** It is the newest file, so more lines may come. */
+        NEWEST,
+        /** It was rotated, and its last line has no end. */
+        UNENDED_LINE,
+        /** It was rotated, and then deleted or moved away. */
+        MISSING,
+        /** It was rotated, and nothing is left in it. */
+        COMPLETE
+    }
+
     /** @param progress null to begin at the beginning of the newest file */
     GrowingFile(LogFolder folder, @Nullable Progress progress, FollowNotes notes) throws IOException {
         this.folder = folder;
@@ -68,18 +80,18 @@ final class GrowingFile {
                 }
                 List<LogFile> later = seen.later();
                 notes.copy(seen.copy(), nowNs);
-                if (later.isEmpty()) {
+                LogFile file = later.isEmpty() ? null : fileOfCurrent(seen);
+                AtEnd end = atEnd(seen, file, later);
+                if (end == AtEnd.NEWEST) {
                     waitingSinceNs = Long.MAX_VALUE;
                     learn(seen);
                     return null;
                 }
-                LogFile file = fileOfCurrent(seen);
-                boolean unended = file != null && hasUnendedLine(file, later.get(0));
-                if ((unended || file == null || !seen.listing().has(file)) && !isGraceOver(nowNs)) {
+                if (end != AtEnd.COMPLETE && !isGraceOver(nowNs)) {
                     return null;
                 }
-                if (unended && file != null) {
-                    notes.unended(file);
+                if (end == AtEnd.UNENDED_LINE) {
+                    notes.unended(Objects.requireNonNull(file));
                     return read(seen, new Source(CURRENT, progress.current(), file), Limit.upTo(file.size(), true));
                 }
                 if (!leave(seen, later)) {
@@ -92,6 +104,16 @@ final class GrowingFile {
             notes.denied(e, nowNs); // Rotation creates a file first, and then sets its permissions.
             return null;
         }
+    }
+
+    private AtEnd atEnd(FileMatching seen, @Nullable LogFile file, List<LogFile> later) throws IOException {
+        if (later.isEmpty()) {
+            return AtEnd.NEWEST;
+        }
+        if (file != null && hasUnendedLine(file, later.get(0))) {
+            return AtEnd.UNENDED_LINE;
+        }
+        return file != null && seen.listing().has(file) ? AtEnd.COMPLETE : AtEnd.MISSING;
     }
 
     /**
@@ -191,9 +213,9 @@ final class GrowingFile {
         LiveTraces traces = mayGrow ? LiveTraces.linesOf(file, read.to().offset()) : LiveTraces.NONE;
         FileMatching after = matchFiles();
         Source still = source(after);
-        boolean agrees =
-                source.equals(still) || (still == null && limit.unended() && file.equals(fileOfCurrent(after)));
-        if (read.isEmpty() || !agrees || !read.to().isIn(file) || !startsAsRead(file, read)) {
+        boolean isStillLastLine = still == null && limit.unended() && file.equals(fileOfCurrent(after));
+        boolean wasRotated = !source.equals(still) && !isStillLastLine;
+        if (read.isEmpty() || wasRotated || wasTruncated(file, read)) {
             return null;
         }
         if (source.position().offset() == 0) {
@@ -214,9 +236,10 @@ final class GrowingFile {
         return read;
     }
 
-    /** False if the file was truncated during its first read, which no position would show. */
-    private static boolean startsAsRead(LogFile file, LogLines read) throws IOException {
-        return read.from().offset() > 0 || file.afterNuls(0) == read.to().start();
+    /** True if the file was truncated during a read. If that was its first one, no position shows it. */
+    private static boolean wasTruncated(LogFile file, LogLines read) throws IOException {
+        return !read.to().isIn(file)
+                || (read.from().offset() == 0 && file.afterNuls(0) != read.to().start());
     }
 
     /** Returns the first half of a line that a copy has cut in two, if the offset of the second half shows that nothing lay between. */
@@ -264,11 +287,13 @@ final class GrowingFile {
         LogFile live = seen.listing().live();
         LogPosition position = progress.current();
         List<Progress.UnrelatedFile> strangers = progress.strangers();
-        if (found != null && found.equals(live)) {
+        boolean isInLive = found != null && found.equals(live);
+        boolean isInCopy = found != null && !isInLive && live != null && live.inode() == position.inode();
+        if (isInLive) {
             strangers = seen.strangers(false);
             notes.crowd(strangers.size());
-        } else if (found != null && live != null && live.inode() == position.inode()) {
-            notes.truncated(found, live.equals(open));
+        } else if (isInCopy) {
+            notes.truncated(Objects.requireNonNull(found), Objects.equals(live, open));
         }
         open = fileOfCurrent(seen);
         // The time at which a position was reached identifies its copy, so a shorter copy mustn't change that time.
