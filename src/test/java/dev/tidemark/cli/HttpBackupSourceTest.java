@@ -59,14 +59,13 @@ class HttpBackupSourceTest {
     @ParameterizedTest
     @CsvSource({
         "404, '', true",
-        "400, journal, true",
+        "400, journal, false",
         "400, after, false",
         "403, '', false",
         "409, '', false",
         "500, '', false"
     })
-    void aJournalIsAbsentOnlyIfTheServerLacksItOrKnowsNoJournals(int status, String parameter, boolean isAbsent)
-            throws IOException {
+    void aJournalIsAbsentOnlyIfTheServerLacksIt(int status, String parameter, boolean isAbsent) throws IOException {
         String problem = JsonObject.of("type", "urn:tidemark:problem:any", "status", status, "parameter", parameter)
                 .encode();
         HttpBackupSource source = responding(status, "application/problem+json", problem);

@@ -22,7 +22,7 @@ class NodeLineTest {
     void thePhaseFollowsTheAddress() {
         String text = FIRST_RELEASE + " format=9 clients=https://a:8440 phase=DRAINING";
         assertEquals(NodeLine.Phase.DRAINING, NodeLine.of(text + " later=1").phase());
-        assertEquals(text, NodeLine.of(text).text(12));
+        assertEquals(text + " parts=1 calls=0", NodeLine.of(text).text(12));
         assertEquals(
                 NodeLine.Phase.SERVING,
                 NodeLine.of(FIRST_RELEASE + " phase=UNHEARD_OF").phase());

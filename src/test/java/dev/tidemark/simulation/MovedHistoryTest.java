@@ -98,7 +98,7 @@ class MovedHistoryTest {
 
     /** A file that ends with the record of a loss goes only with the next one. */
     @ParameterizedTest
-    @ValueSource(strings = {"default", "none"})
+    @ValueSource(strings = {"4MiB", "none"})
     void aLossAtTheEndOfAFileCostsNoLaterEventWithinTheLimit(String fileBytes) throws Exception {
         play(Plan.Kind.SERVER, FOLDERS + " fold_max_lag=1s test.file_bytes=" + fileBytes, s -> {
             LimitedClient stream = new LimitedClient(s.world, s.site, s.model);

@@ -239,6 +239,7 @@ class QueueLimitsTest {
     @Test
     void aBodyThatIsRewrittenTooOftenLeavesTheQueue() {
         Device device = begin(1, new QueueOptions(MIB, 60_000, MIB)).get(0);
+        scene.streamsArePlain = false;
         IntStream.range(0, YoungArchive.REWRITES_MAX).forEach(n -> device.fold(5));
         assertTrue(isYoung(device));
         device.fold(5);

@@ -47,7 +47,8 @@ final class QueueScene implements QueueHost {
     private final List<Device> devices = new ArrayList<>();
     private Folders folders;
     SharedQueue queue;
-    volatile boolean tierHasFolders = true;
+    volatile boolean streamsArePlain = true;
+    boolean tierHasFolders = true;
     long nowMs = Sample.DAY;
     /** The queue in the tier, from the next restart on. */
     QueueCopy copy;
@@ -86,7 +87,7 @@ final class QueueScene implements QueueHost {
 
     @Override
     public boolean isPlain(StreamId stream) {
-        return true;
+        return streamsArePlain;
     }
 
     @Override

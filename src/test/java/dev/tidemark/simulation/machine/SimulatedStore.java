@@ -33,7 +33,13 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
             });
             throw new IOException("the tier doesn't respond");
         }
-        write("put " + name, () -> bucket.put(name, bytes));
+        // A name at the top of a cluster's tier may lie in a shard's folder.
+        String folder = name.substring(0, name.indexOf('/') + 1);
+        boolean isInShard = folder.startsWith("shard-") && world.folders.containsKey(folder);
+        write(
+                "put " + name,
+                () -> (isInShard ? world.folders.get(folder) : bucket)
+                        .put(name.substring(isInShard ? folder.length() : 0), bytes));
     }
 
     @Override
