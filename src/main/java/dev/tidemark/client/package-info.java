@@ -12,6 +12,16 @@
  * <p>Small calls and the command line use an HTTP client of this library's own. The JDK's newer client passes each
  * request between threads, and starts slowly. Its older one may repeat a POST. Neither lets one thread run the six
  * requests of a direct tail at once.
+ *
+ * <p><b>Batches adapt to the network</b>, in all clients and the commands. A batch has 32 KiB at first, and then what
+ * the line carries in 4 s. It grows at most eightfold, and shrinks after a timeout or a request of over 5 s. A batch
+ * goes in halves after 413, Tidemark's 408, or a proxy's second 408. A batch with a lost response or a 5xx is only
+ * repeated. A half has the number of its batch, until one body is stored. After {@code body_changed}, the batch is
+ * repeated for its acknowledgement.
+ *
+ * <p><b>Waiting appends share requests</b>, in all three clients. An append whose stream has a request in flight goes
+ * with that stream's next request. While other streams have 4 requests in flight, it goes to {@code POST /v1/events},
+ * with all that wait. Up to 4 such requests are in flight.
  */
 @NullMarked
 package dev.tidemark.client;

@@ -19,6 +19,14 @@
  * <p><b>Tests compare every exchange with {@code /openapi.yaml}.</b> They use {@code vertx-json-schema}, because
  * {@code vertx-openapi} doesn't know NDJSON. The file avoids forms that spoil generated clients, such as {@code oneOf}.
  * {@code ApiDocumentRulesTest} lists them.
+ *
+ * <p><b>{@code tidemark.js} runs one append at a time for each stream</b>, because {@code fetch} keeps no order between
+ * requests. Waiting calls share the next request, and each gets its own ids and cursor. The served file is only an ES
+ * module, because browsers send the origin for modules. It reads event streams with {@code fetch}, because the
+ * browser's EventSource can't send a token, and gives up after an error.
+ *
+ * <p><b>The console is plain modules with {@code lit-html}</b>, so it needs no build, and allows a strict
+ * Content-Security-Policy.
  */
 @NullMarked
 @CheckReturnValue

@@ -56,6 +56,10 @@
  *
  * <p><b>An audit compares three independent counts</b>, because the highest ordinal alone hides holes. Background
  * audits are paced, because they would otherwise take a quarter of a busy server's event loops.
+ *
+ * <p><b>Readers keep no state about gaps.</b> Each page reports the part of a listed loss that it passes. The fold
+ * archives that loss with the same ends, and readers skip the archive's record while the list has the loss. Other
+ * losses show by the archive's records, and in the live log by missing ordinals.
  */
 @NullMarked
 @CheckReturnValue

@@ -8,6 +8,8 @@
  *
  * <p><b>Each client's share of a budget depends on what is left</b> ({@code BodyMemory}, {@code MemoryBudget}). Fixed
  * shares are too small for one honest client, or too large for many.
+ *
+ * <p><b>The histograms are our own</b> ({@code DurationHistogram}), because Micrometer's timers cost more per event.
  */
 @NullMarked
 @CheckReturnValue

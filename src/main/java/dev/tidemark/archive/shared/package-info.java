@@ -70,6 +70,11 @@
  * segment is judged by its content, and deleted only if the shard has all its events, records and deletions.
  * Otherwise it stays, and is rewritten whenever some of its payloads must go. A stream that the shard lacks counts
  * as lost, unless a tombstone shows its deletion.
+ *
+ * <p><b>A deletion waits for its compaction</b>, so that many share one. With a size in {@code young_bytes} and an
+ * {@code erase_within} of 4 hours or more, it waits for a quarter of {@code erase_within}. Under {@code auto}, it waits
+ * for 50 minutes, less four times the duration of the last compaction, but at least 15 minutes. Steady deletions thus
+ * cause 2 compactions a day with {@code 2d}, 4 with {@code 1d}, and 30 to 96 under {@code auto}.
  */
 @NullMarked
 @CheckReturnValue

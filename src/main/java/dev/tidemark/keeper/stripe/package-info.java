@@ -23,6 +23,12 @@
  * <p><b>The ordinals of lost events are assigned again</b>, because their number may be unknown. A backup of Redis can
  * later bring the lost entries back. Each opening and reconnect moves those that contradict the archive or memory to
  * quarantine ({@code ReturnedEntryRules}). The others count again.
+ *
+ * <p><b>Memory keeps as many archived events as readers ask for</b> ({@code TailDepth}). An unused stream keeps none,
+ * and one that is only written about 16. A stream that is read keeps its longest tail, or twice the depth of its
+ * ranges, groups and subscribers, up to 65,536. With a subscriber it keeps those of the last 3 s, up to 1,024: all
+ * 1,024 while a subscriber lags, and 65,536 with {@code slow=skip} or {@code slow=close}. A {@code live_max_events} up
+ * to 65,536 keeps at least that many. With stripes, members or an acceptance window, each stripe keeps 65,536.
  */
 @NullMarked
 @CheckReturnValue

@@ -1,4 +1,9 @@
-/** Health checks, metrics, and the watches over the heap. */
+/**
+ * Health checks, metrics, and the watches over the heap.
+ *
+ * <p><b>Damage is only a warning in health.</b> The rest is still served, so taking the server out of service would
+ * help no client.
+ */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.server.health;

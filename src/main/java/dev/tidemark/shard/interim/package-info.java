@@ -9,6 +9,10 @@
  * there. Without the tier, the interim owner can't see that Redis came back older. It therefore trusts the ends only
  * with a voucher of the owner just before, from the same run of Redis. Before an owner vouches for another run, it
  * writes the records and tombstones again that Redis has lost, because an owner with the archives reads only those.
+ *
+ * <p><b>An interim owner is a whole owner without a disk.</b> It folds, uploads and trims nothing, and is replaced
+ * under the next epoch. So no running object changes its archive, and the replacement is an ordinary take-over. The
+ * price is a second short pause.
  */
 @NullMarked
 @CheckReturnValue

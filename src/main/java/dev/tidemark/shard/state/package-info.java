@@ -22,6 +22,11 @@
  *
  * <p><b>A hand-over skips the last fold.</b> The old owner leaves its frontiers in Redis, so acceptance windows stay
  * open. A node runs trial take-overs before it joins, because the first ones take seconds in a cold JVM.
+ *
+ * <p><b>An owner may continue the term of one that has recorded its stop in Redis</b>, without the tier. A refused
+ * connection proves no end, because a firewall refuses for a paused node too. Only an owner that may serve writes a
+ * <i>voucher</i> to Redis: a note with its address and its claim. So a start that ends while it still waits passes no
+ * right to the next one.
  */
 @NullMarked
 @CheckReturnValue

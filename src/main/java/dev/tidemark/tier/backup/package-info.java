@@ -7,6 +7,9 @@
  * would let new ids fall below old cursors.
  *
  * <p><b>Backups are pulled over HTTP</b>, so the server writes to no path that a client names.
+ *
+ * <p>In a backup, a stream's groups are in {@code s/!1fgroups!2fNAME}, and the members of spread streams in
+ * {@code member-0/} and so on. All members end at the same position.
  */
 @NullMarked
 @CheckReturnValue
