@@ -42,6 +42,11 @@
  *
  * <p><b>A check shares no code with what it checks.</b> {@code verify} reads files without the queue library, so it
  * writes nothing and can run on a read-only copy.
+ *
+ * <p><b>Writes stop one after another on a full disk</b>, so that deletions still have room. Below 64 MiB, archiving
+ * stops, with the creation of young streams and the retention of those without a folder. Other new streams are refused
+ * below 48 MiB. Changes of young streams, and deletions of those without a folder, need up to 32 MiB. A compaction of
+ * the shared queue needs 8 MiB.
  */
 @NullMarked
 @CheckReturnValue

@@ -22,6 +22,14 @@
  * <p><b>Waiting appends share requests</b>, in all three clients. An append whose stream has a request in flight goes
  * with that stream's next request. While other streams have 4 requests in flight, it goes to {@code POST /v1/events},
  * with all that wait. Up to 4 such requests are in flight.
+ *
+ * <p><b>Each arriving byte shows that a connection is alive.</b> A WebSocket hides bytes, so after its silence a
+ * follower of any client catches up by event stream, or waits twice as long.
+ *
+ * <p><b>A proxy's redirect, page, 404 or other 5xx counts as an outage</b> once Tidemark has responded on that route.
+ * Before that, it means a wrong URL, but JavaScript's readers keep trying. An append's {@code stored} is {@code no}
+ * after a failed connect or TLS handshake, which browsers can't tell. It is also {@code no} after a proxy's 301, 308,
+ * 401, 407, 409 to 415, 422, 429 and 431. A proxy's other statuses may replace a response.
  */
 @NullMarked
 package dev.tidemark.client;

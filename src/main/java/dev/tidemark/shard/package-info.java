@@ -21,6 +21,10 @@
  *
  * <p><b>The kind of storage is chosen once.</b> Each kind with a disk extends the one before, and overrides only the
  * rules that differ. So the other parts needn't ask whether there is a tier.
+ *
+ * <p><b>Events that Redis lost are uploaded at once</b>, because only memory has them. If Redis has gone back to an
+ * earlier owner's claim, the <i>forgotten owner</i> then stops. The next owner finds a higher epoch in the tier than in
+ * Redis, and reports a gap.
  */
 @NullMarked
 @CheckReturnValue

@@ -27,6 +27,9 @@
  * connection proves no end, because a firewall refuses for a paused node too. Only an owner that may serve writes a
  * <i>voucher</i> to Redis: a note with its address and its claim. So a start that ends while it still waits passes no
  * right to the next one.
+ *
+ * <p><b>A lagging replica costs requests to the tier</b>: a listing each second for each shard, and every 3 s a write,
+ * two listings and a deletion for each busy one.
  */
 @NullMarked
 @CheckReturnValue

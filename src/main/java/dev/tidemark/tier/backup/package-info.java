@@ -10,6 +10,9 @@
  *
  * <p>In a backup, a stream's groups are in {@code s/!1fgroups!2fNAME}, and the members of spread streams in
  * {@code member-0/} and so on. All members end at the same position.
+ *
+ * <p><b>A copy lists what it should hold.</b> A segment's name has the end of the one before, and the
+ * {@code ContentList} has each stream's newest record and segment. A cluster's take-over compares with Redis instead.
  */
 @NullMarked
 @CheckReturnValue
