@@ -1,10 +1,14 @@
 package dev.tidemark.release;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Program;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,8 +18,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -98,10 +105,69 @@ abstract class FormatSample {
 
     /** Starts a server on a folder of {@link #work}. */
     ServerProcess start(String data, Map<String, String> settings) {
+        return ServerProcess.start(work.resolve(data), withClock(settings));
+    }
+
+    /** Runs a start on the unpacked sample. */
+    interface Run {
+        void with(Function<Map<String, String>, ServerProcess> start) throws Exception;
+    }
+
+    /**
+     * Kills the first start on the sample after its first rename, then after its second, and so on, until the server gets ready first. Files are
+     * replaced by renames, so these are the states that a kill can leave. Each time, the next start must pass the check.
+     *
+     * @param first runs the first start, and its Redis if that is external
+     */
+    void killAtEachPoint(String data, Run first, Executable check) throws Throwable {
+        Path trace = work.resolve("trace");
+        String renames = "rename,renameat,renameat2";
+        List<String> strace = List.of(
+                Program.STRACE.path(),
+                "-D",
+                "-f",
+                "--seccomp-bpf",
+                "-o",
+                trace.toString(),
+                "-e",
+                "trace=" + renames,
+                "-e",
+                "signal=none",
+                "-e",
+                "inject=" + renames + ":delay_enter=100ms");
+        AtomicBoolean wasReady = new AtomicBoolean();
+        int points = 0;
+        while (!wasReady.get()) {
+            int point = ++points;
+            Files.writeString(trace, "");
+            first.with(settings -> {
+                ServerProcess server = ServerProcess.launch(work.resolve(data), withClock(settings), strace);
+                Waiting.await().pollInterval(Duration.ofMillis(10)).until(() -> {
+                    wasReady.set(server.isReady());
+                    return wasReady.get()
+                            || Files.readAllLines(trace).stream()
+                                            .filter(line -> line.contains(" = 0"))
+                                            .count()
+                                    >= point;
+                });
+                server.killWithRedis();
+                return server;
+            });
+            assertDoesNotThrow(check, "killed after rename " + point);
+            for (Path entry : Disk.entries(work)) {
+                Disk.deleteTree(entry);
+            }
+            unpack();
+        }
+        assertTrue(points > 3, "the start has only " + points + " points");
+        System.out.println(sample + ": the first start was killed at " + points + " points");
+    }
+
+    private Map<String, String> withClock(Map<String, String> settings) {
         Map<String, String> all = new HashMap<>(settings);
         long seconds = (recorded.getLong("ended_ms") - System.currentTimeMillis()) / 1_000 + later.toSeconds();
         all.put("TIDEMARK_TEST_CLOCK_OFFSET", seconds + "s");
-        return ServerProcess.start(work.resolve(data), all);
+        return all;
     }
 
     /** Starts the server that was killed. */

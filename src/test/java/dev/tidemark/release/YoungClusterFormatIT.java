@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,6 +41,18 @@ class YoungClusterFormatIT extends FormatSample {
     private static ServerProcess serving(ServerProcess node) {
         Waiting.await().until(() -> NewerFormatIT.serves(node, 2));
         return node;
+    }
+
+    @Test
+    void aKillAtAnyPointOfTheFirstStartLosesNothing() throws Throwable {
+        killAtEachPoint(
+                "killed",
+                start -> {
+                    try (RedisProcess redis = RedisProcess.start(work.resolve("cluster/redis"), TestJvms.freePort())) {
+                        start.apply(ofNode(work, redis, "auto")).close();
+                    }
+                },
+                () -> streamsGoOnFromRedisAndTheTier("auto"));
     }
 
     @ParameterizedTest

@@ -2,7 +2,9 @@ package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -46,15 +48,27 @@ class YoungFormatIT extends FormatSample {
 
     @Test
     void aKilledServerGoesOn() throws IOException {
-        // From 0.3.0 on, the same steps begin format 8 in new data.
-        String id = Files.readString(work.resolve("data/id"));
-        assertTrue(id.endsWith("format 6\n") || id.endsWith("format 8\n"), id);
         try (ServerProcess server = startKilled()) {
-            assertEquals(id, Files.readString(server.data().resolve("id")));
+            assertTrue(
+                    Files.readString(server.data().resolve("id")).endsWith("format " + StoredFormat.newest() + "\n"));
             assertGoesOn(server.api(), List.of("idle", "woken", "moved", "last"));
             Command.against(server.url(), "verify").succeeded();
             server.assertCleanLog();
         }
+    }
+
+    @Test
+    void aKillAtAnyPointOfTheFirstStartLosesNothing() throws Throwable {
+        assumeTrue(place.equals(SAMPLE.getParent()), "later releases wrote these steps in later formats");
+        killAtEachPoint(
+                "data",
+                start -> start.apply(Release.withTier(work.resolve("tier"))).close(),
+                () -> {
+                    try (ServerProcess server = startKilled()) {
+                        assertGoesOn(server.api(), List.of("idle", "woken", "moved", "last"));
+                        Command.against(server.url(), "verify").succeeded();
+                    }
+                });
     }
 
     @Test

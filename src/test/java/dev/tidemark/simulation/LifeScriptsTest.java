@@ -60,6 +60,25 @@ class LifeScriptsTest {
         });
     }
 
+    @ParameterizedTest
+    @CsvSource({"expire_at, 2090-01-01T00:00:00Z", "event_max_age, 30d", "expire_after, 30d"})
+    void aFinishOutlastsTheRemovalOfASettingAndALossOfRedis(String setting, String value) throws Exception {
+        play(SERVER, "", s -> {
+            s.create("s", Map.of(setting, value));
+            s.call(s.appending(
+                    "s",
+                    "application/vnd.tidemark.events+ndjson",
+                    "{\"data\":1}\n{\"finish\":\"done\"}",
+                    ProducerHeaders.NONE));
+            s.create("s", Map.of(setting, "default"));
+            s.stop();
+            s.emptyRedis();
+            s.start();
+            s.call(backend -> s.kept("s").open());
+            assertNotNull(s.kept("s").finish());
+        });
+    }
+
     @Test
     void anImportOfOldEventsCountsAsAUse() throws Exception {
         play(SERVER, "", s -> {

@@ -211,6 +211,10 @@ public final class ServerProcess implements AutoCloseable {
         ready.completeExceptionally(new IllegalStateException("the server ended before it was ready: " + log()));
     }
 
+    public boolean isReady() {
+        return ready.isDone();
+    }
+
     public void awaitReady() {
         try {
             ready.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);

@@ -179,10 +179,6 @@ public final class AppendRun {
         return done;
     }
 
-    InputAdvice advice() {
-        return advice;
-    }
-
     /** Continues the counts of an earlier run of this process. */
     void countOnFrom(AppendRun earlier) {
         done = earlier.done;

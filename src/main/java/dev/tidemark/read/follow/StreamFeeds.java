@@ -68,11 +68,6 @@ public final class StreamFeeds {
         return subscriptions.get();
     }
 
-    /** Adds to the number of subscriptions that are reading history. Any thread. */
-    public void behind(int more) {
-        behind.addAndGet(more);
-    }
-
     /** Number of subscriptions that are reading history, since their start or because they fell behind. Any thread. */
     public long behind() {
         return behind.get();

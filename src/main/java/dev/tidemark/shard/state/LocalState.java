@@ -326,7 +326,7 @@ public final class LocalState implements ShardState {
     private static Future<Boolean> askTier(Vertx vertx, Callable<?> check) {
         return TierStart.onWorker(vertx, check)
                 .map(true)
-                .timeout(DiskStorage.FIRST_UPLOAD_WAIT_MS, TimeUnit.MILLISECONDS)
+                .timeout(Storage.FIRST_UPLOAD_WAIT_MS, TimeUnit.MILLISECONDS)
                 .recover(failure -> failure instanceof TimeoutException
                         ? Future.succeededFuture(false)
                         : Future.failedFuture(failure));

@@ -18,6 +18,7 @@ import dev.tidemark.shard.interim.EndWriter;
 import dev.tidemark.shard.interim.JournalHolds;
 import dev.tidemark.spread.ArchiveCalls;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.sync.TierStop;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
@@ -26,7 +27,7 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares a {@link DiskStorage} for the next owner of its shard. That owner won't see this disk, so each record is written to Redis first, and
+ * Prepares for a shard's next owner. That owner won't see this disk, so each record is written to Redis first, and
  * an event counts as durable only once the tier has it. Redis also gets the <i>end</i> of each archive, a short
  * summary, from which an interim owner can serve.
  */
@@ -34,10 +35,10 @@ final class ClusterPart implements Succession {
     /** Longest wait for Redis to confirm that the voucher is withdrawn. */
     private static final long CONFIRM_MS = 3_000;
 
-    /** See {@link DiskStorage#ofCluster}. */
+    /** @param note this owner's URL and term, as text, which the next owner finds in the voucher */
     record Owner(long epoch, String note) {}
 
-    private final DiskStorage disk;
+    private final LocalDisk disk;
     private final Storage.Dependencies dependencies;
     private final TierSync tier;
     private final TierStop stop;
@@ -53,14 +54,14 @@ final class ClusterPart implements Succession {
     /** The shard's recent deletions, until they have those of earlier owners. */
     private volatile @Nullable RecentDeletions unfilled;
 
-    ClusterPart(DiskStorage disk, TierPart uploads, Owner owner) {
+    ClusterPart(LocalDisk disk, TierPart uploads, Owner owner) {
         this.disk = disk;
-        dependencies = disk.dependencies;
+        dependencies = disk.dependencies();
         tier = uploads.sync;
         stop = uploads.stop;
         records = new RedisRecords(
                 dependencies,
-                disk.store,
+                disk.store(),
                 disk::streams,
                 this::removeFromTier,
                 stream -> Future.succeededFuture(tier.isPurging(stream)),
@@ -83,7 +84,7 @@ final class ClusterPart implements Succession {
 
     ArchiveReader reader(LiveStream stream) {
         // The last argument limits the watermark that clients see to the one that an interim owner would show.
-        return tier.over(disk.archive(stream.id()), stream, ends::shown);
+        return tier.over(disk.store().archive(stream.id()), stream, ends::shown);
     }
 
     /** Waits for the upload, and then tries to write the stream's end, so that clients see the new watermark. */
@@ -97,7 +98,8 @@ final class ClusterPart implements Succession {
                 .vertx()
                 .executeBlocking(
                         () -> new ArchiveCalls.Sizes(
-                                Pruning.size(disk.folders.archive(stream), fileBytes), tier.size(stream, segmentBytes)),
+                                Pruning.size(disk.folders().archive(stream), fileBytes),
+                                tier.size(stream, segmentBytes)),
                         false);
     }
 
@@ -173,7 +175,7 @@ final class ClusterPart implements Succession {
     public Future<?> foldOpenStreams() {
         return Future.join(disk.streams().view().stream()
                 .filter(stream -> stream.snapshot().isOpen())
-                .map(disk.fold::foldAll)
+                .map(disk.fold()::foldAll)
                 .toList());
     }
 
@@ -203,8 +205,8 @@ final class ClusterPart implements Succession {
                 "only Redis has the events in the acceptance window of",
                 disk.streams().view().stream()
                         .filter(stream -> stream.settings().acceptanceWindowMs() > 0)
-                        .filter(stream ->
-                                stream.newest().isAfter(disk.fold.status(stream).watermark()))
+                        .filter(stream -> stream.newest()
+                                .isAfter(disk.fold().status(stream).watermark()))
                         .map(stream -> stream.name().toString())
                         .toList());
     }
@@ -217,7 +219,7 @@ final class ClusterPart implements Succession {
 
         @Override
         public Iterator<String> youngNames() {
-            return disk.young.queue().catalog().namesFrom("");
+            return disk.young().queue().catalog().namesFrom("");
         }
 
         @Override
@@ -227,7 +229,7 @@ final class ClusterPart implements Succession {
 
         @Override
         public Future<StreamEnd> endOf(KeeperStream stream) {
-            return disk.fold.endOf(stream, local -> disk.withTier(stream, local));
+            return disk.fold().endOf(stream, local -> tier.over(local, stream, SafeMark.NOT_NEEDED));
         }
 
         @Override
@@ -237,7 +239,7 @@ final class ClusterPart implements Succession {
 
         @Override
         public void noted(KeeperStream stream) {
-            disk.mayTrim(stream);
+            disk.mayTrim().accept(stream);
         }
 
         @Override

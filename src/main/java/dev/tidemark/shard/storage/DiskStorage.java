@@ -65,9 +65,7 @@ import org.slf4j.LoggerFactory;
  * Several rules return a {@link SafeMark}: for each stream, a position above which events must be kept. Without a tier,
  * these marks set no limit.
  */
-public final class DiskStorage implements Storage {
-    /** Longest wait of a start for its first listing of the tier. */
-    public static final long FIRST_UPLOAD_WAIT_MS = 5_000;
+public final class DiskStorage implements Storage, TierPart.Host {
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskStorage.class);
     private static final long AUDIT_BEAT_MS = 500;
@@ -77,13 +75,13 @@ public final class DiskStorage implements Storage {
 
     private static final long KEPT_BLOCKS_BYTES_MAX = 64 << 20;
 
-    final Dependencies dependencies;
-    final YoungQueue young;
-    final FoldWorkers fold;
+    private final Dependencies dependencies;
+    private final YoungQueue young;
+    private final FoldWorkers fold;
     /** The records and archives in the streams' own folders. */
-    final ArchiveStreamStore folders;
+    private final ArchiveStreamStore folders;
     /** The records and archives of all streams, whether in {@link #folders} or in the shared queue. */
-    final StreamStore store;
+    private final StreamStore store;
 
     /**
      * Has the server's own Redis rewrite its append-only file, to remove deleted and erased events. Null if Redis is
@@ -144,8 +142,9 @@ public final class DiskStorage implements Storage {
         ChildRedis child = opened.live().child();
         scrubber =
                 child == null ? null : child.newScrubbing(dependencies.options().eraseWithinMs());
-        tier = dependencies.options().tier() == null ? null : new TierPart(this);
-        cluster = owner == null ? null : new ClusterPart(this, Objects.requireNonNull(tier), owner);
+        LocalDisk disk = new LocalDisk(dependencies, young, fold, folders, store, this::streams, this::mayTrim);
+        tier = dependencies.options().tier() == null ? null : new TierPart(disk, this);
+        cluster = owner == null ? null : new ClusterPart(disk, Objects.requireNonNull(tier), owner);
     }
 
     /**
@@ -168,11 +167,11 @@ public final class DiskStorage implements Storage {
                         / dependencies.options().shards());
     }
 
-    StreamDirectory streams() {
+    private StreamDirectory streams() {
         return Objects.requireNonNull(streams);
     }
 
-    RetentionVerticle retention() {
+    private RetentionVerticle retention() {
         return Objects.requireNonNull(retention);
     }
 
@@ -183,8 +182,9 @@ public final class DiskStorage implements Storage {
         return cluster == null ? Future.succeededFuture() : cluster.keepFolded(stream, through);
     }
 
-    /** Called after an upload that trims wait for. In a cluster, they also wait for the stream's end in Redis. */
-    void uploaded(KeeperStream stream) {
+    /** In a cluster, trims also wait for the stream's end in Redis. */
+    @Override
+    public void uploaded(KeeperStream stream) {
         if (cluster == null) {
             mayTrim(stream);
         } else {
@@ -193,13 +193,13 @@ public final class DiskStorage implements Storage {
     }
 
     /** Reports to fold and retention that more of a stream may be trimmed. */
-    void mayTrim(LiveStream stream) {
+    private void mayTrim(LiveStream stream) {
         fold.copySeam(stream);
         retention().copied(stream);
     }
 
     /** The position that uploads must have reached before a young stream becomes idle. */
-    SafeMark copied() {
+    private SafeMark copied() {
         return tier == null ? SafeMark.NOT_NEEDED : tier.sync.trimmable();
     }
 
@@ -209,12 +209,12 @@ public final class DiskStorage implements Storage {
     }
 
     /** True if the tier has a folder up to a position, or if there is no tier. */
-    boolean tierHas(StreamId folder, Position through) {
+    private boolean tierHas(StreamId folder, Position through) {
         return tier == null || tier.sync.has(folder, through);
     }
 
     /** A reader of a folder that also has the older events from the tier. */
-    ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
+    private ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
         return tier == null ? folder : tier.sync.over(folder, stream, SafeMark.NOT_NEEDED);
     }
 
@@ -251,8 +251,8 @@ public final class DiskStorage implements Storage {
         }
     }
 
-    /** Drops a tombstone, once the tier has nothing of its stream any more. */
-    Future<Void> dropTombstone(StreamId stream) {
+    @Override
+    public Future<Void> dropTombstone(StreamId stream) {
         return cluster == null ? folders.dropTombstone(stream) : cluster.records.dropTombstone(stream);
     }
 

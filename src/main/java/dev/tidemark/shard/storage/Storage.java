@@ -59,6 +59,9 @@ import org.jspecify.annotations.Nullable;
  * run on the shard's context, the rest on any thread.
  */
 public interface Storage extends FinalStop {
+    /** Longest wait of a start for its first listing of the tier. */
+    long FIRST_UPLOAD_WAIT_MS = 5_000;
+
     /** The parts of a shard that are created before its storage. */
     record Dependencies(
             Machine machine,

@@ -2,6 +2,7 @@ package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.QueueComparison;
 import dev.tidemark.archive.shared.UnseenEntries;
 import dev.tidemark.archive.store.Pruning;
@@ -41,7 +42,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the archives of a {@link DiskStorage} to a tier. On a single server the disk stays authoritative, so the tier
+ * Copies the archives of a shard to a tier. On a single server the disk stays authoritative, so the tier
  * may be unreachable.
  *
  * <p>A {@link SafeMark} returns a position for each stream: here the one up to which the tier has the stream.
@@ -52,13 +53,25 @@ final class TierPart {
     /** A deletion that waits for the tier takes up to 512 bytes, and all of them a sixteenth of the heap. */
     private static final int HEAP_BYTES_A_DELETION = 16 * 512;
 
+    /** The operations that differ between a single server and a cluster. */
+    interface Host {
+        /** Called after an upload that trims wait for. */
+        void uploaded(KeeperStream stream);
+
+        /** Drops a tombstone, once the tier has nothing of its stream any more. */
+        Future<Void> dropTombstone(StreamId stream);
+
+        ArchiveReader reader(LiveStream stream);
+    }
+
     final TierSync sync;
     /** Uploads the remaining events at a stop, and writes the marker of a clean stop to the tier. */
     final TierStop stop;
 
     final TierRules rules;
 
-    private final DiskStorage disk;
+    private final LocalDisk disk;
+    private final Host host;
     private final Storage.Dependencies dependencies;
     private final YoungQueue young;
 
@@ -77,10 +90,11 @@ final class TierPart {
     /** Null before {@link #repeatErasuresWith}. */
     private volatile @Nullable BiFunction<StreamId, Erasure, Future<Void>> repeatErasures;
 
-    TierPart(DiskStorage disk) {
+    TierPart(LocalDisk disk, Host host) {
+        this.host = host;
         this.disk = disk;
-        dependencies = disk.dependencies;
-        young = disk.young;
+        dependencies = disk.dependencies();
+        young = disk.young();
         TierSync.Options options = Objects.requireNonNull(dependencies.options().tier());
         ObjectStore store = dependencies.machine().store(options.url());
         sync = new TierSync(
@@ -136,7 +150,7 @@ final class TierPart {
                 uncopied.add(stream);
             }
             if (forgetIfCopied(stream) && stream.snapshot(0).isOpen()) {
-                disk.uploaded(stream);
+                host.uploaded(stream);
             }
         } else if (stream.isDeleted()) {
             // A deleted stream waits for no upload.
@@ -147,7 +161,7 @@ final class TierPart {
     /** Forgets a stream that waits for no further upload of the shared queue. False if it waits, or was forgotten. */
     private boolean forgetIfCopied(KeeperStream stream) {
         synchronized (uncopied) {
-            return (!young.queue().catalog().has(stream.id()) || young.isCopied(stream.id(), disk.copied()))
+            return (!young.queue().catalog().has(stream.id()) || young.isCopied(stream.id(), sync.trimmable()))
                     && uncopied.remove(stream);
         }
     }
@@ -161,7 +175,7 @@ final class TierPart {
         for (KeeperStream stream : waiting) {
             var unused = forgetIfCopied(stream);
             if (!stream.isIdle() && !stream.isDeleted()) {
-                disk.uploaded(stream);
+                host.uploaded(stream);
             }
         }
     }
@@ -170,7 +184,7 @@ final class TierPart {
     Future<?> firstListing() {
         sync.tryStoreWithBeats();
         Future<?> compared = sync.upload().compose(listed -> Future.join(List.copyOf(erasingAgain.values())));
-        return Future.any(compared, dependencies.vertx().timer(DiskStorage.FIRST_UPLOAD_WAIT_MS));
+        return Future.any(compared, dependencies.vertx().timer(Storage.FIRST_UPLOAD_WAIT_MS));
     }
 
     void repeatErasuresWith(BiFunction<StreamId, Erasure, Future<Void>> repeat) {
@@ -239,7 +253,7 @@ final class TierPart {
                 sources.add(new TierUpload.Source(
                         id,
                         stream.settings(),
-                        () -> disk.store.folder(id),
+                        () -> disk.store().folder(id),
                         ((KeeperStream) stream).record().revision(),
                         stream.archiveCut().segments(),
                         Position.ZERO,
@@ -299,7 +313,7 @@ final class TierPart {
                         ? null
                         : new UnseenEntries.Present(
                                 stream.record(),
-                                disk.reader(stream),
+                                host.reader(stream),
                                 copied.of(id),
                                 stream.snapshot().tail());
             });
@@ -312,7 +326,7 @@ final class TierPart {
 
         @Override
         public SafeMark withYoung(SafeMark ofSources) {
-            return young.withYoung(ofSources, disk::tierHas);
+            return young.withYoung(ofSources, sync::has);
         }
 
         @Override
@@ -323,7 +337,7 @@ final class TierPart {
             }
             KeeperStream stream = disk.streams().find(id);
             if (stream != null) {
-                disk.uploaded(stream);
+                host.uploaded(stream);
             }
         }
 
@@ -339,7 +353,7 @@ final class TierPart {
                     .compose(gone -> Future.fromCompletionStage(
                             young.queue().changes().remove(stream),
                             dependencies.vertx().getOrCreateContext()))
-                    .compose(removed -> disk.dropTombstone(stream));
+                    .compose(removed -> host.dropTombstone(stream));
         }
 
         @Override
@@ -362,7 +376,7 @@ final class TierPart {
         public boolean hasAllAcknowledged(LiveStream stream) {
             return LastFold.hasAll(
                     stream,
-                    disk.archive(stream.id()).count(),
+                    disk.store().archive(stream.id()).count(),
                     dependencies.ids().ids.acknowledged());
         }
     }
