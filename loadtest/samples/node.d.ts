@@ -31,3 +31,6 @@ declare module "node:process" {
   export const version: string
   export function exit(code: number): never
 }
+declare module "node:http" {
+  export function request(address: URL, options: object, heard: (response: any) => void): any
+}
