@@ -1,8 +1,10 @@
+import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.SocketHttpClient;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.apache.hc.client5.http.classic.methods.HttpPost;
@@ -19,18 +21,22 @@ public final class Transports {
     private Transports() {}
 
     public static void main(String[] args) throws Exception {
+        long beganNs = System.nanoTime();
         Callable<Integer> append = appending(args[0], URI.create(args[1] + "/v1/streams/java/events"), args[2]);
+        append.call();
+        double firstMs = (System.nanoTime() - beganNs) / 1e6;
         double seconds = Double.parseDouble(args[3]);
         long calls = 0;
         for (int half = 0; half < 2; half++) {
             long untilNs = System.nanoTime() + (long) (seconds * 1e9);
             for (calls = 0; System.nanoTime() < untilNs; calls++) {
-                if (append.call() != 201) {
-                    throw new IllegalStateException("an append was refused");
+                int status = append.call();
+                if (status != 201) {
+                    throw new IllegalStateException("an append got " + status);
                 }
             }
         }
-        System.out.println(calls / seconds);
+        System.out.println(calls / seconds + " " + Math.round(firstMs));
     }
 
     private static Callable<Integer> appending(String transport, URI uri, String event) {
@@ -47,7 +53,7 @@ public final class Transports {
         }
         HttpRequest.Builder request = HttpRequest.newBuilder(uri)
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(event));
+                .POST(new BytesBody(event.getBytes(StandardCharsets.UTF_8)));
         if (transport.equals("own")) {
             SocketHttpClient own = new SocketHttpClient(WAIT, null, headers -> {});
             return () -> own.fetch(request.build()).finish(WAIT).statusCode();

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * take-over.
  *
  * <p>Usually an owner serves under its own claim, and stores that before it serves. There is a shortcut if the previous
- * owner is known to have stopped or died. The new owner then <i>continues the term</i> as its <i>heir</i>: it serves at
+ * owner has recorded its stop. The new owner then <i>continues the term</i> as its <i>heir</i>: it serves at
  * once under the previous owner's claim, while its own claim is still on its way.
  *
  * <p>For example, A has claim 7, and dies. B continues term 7, and stores claim 8. A listing with 7 and 8 doesn't end

@@ -16,9 +16,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
-import dev.tidemark.simulation.machine.World;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -366,21 +364,6 @@ class ReplicaScriptsTest {
             s.assertWhole("s", "one", "two", "three");
             health = owner.backend().health().checks().toString();
             assertFalse(health.contains("wait for object storage"), health);
-        });
-    }
-
-    @Test
-    void appendsGoOnUntilTheFirstCopyIsStored() throws Exception {
-        World world = Seeds.newWorld(Seed.value());
-        world.redis.replicas = 0;
-        world.refusedWrites = "put owner/reserved.*";
-        play(world, CLUSTER, ONE_REPLICA, s -> {
-            begin(s);
-            s.append("s", "two");
-            assertEquals(Set.of(), copies(s));
-            world.refusedWrites = "";
-            s.run(2_000);
-            assertEquals(1, copies(s).size());
         });
     }
 

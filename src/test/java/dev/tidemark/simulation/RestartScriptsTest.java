@@ -18,6 +18,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.tier.FormatMark;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -202,6 +203,7 @@ class RestartScriptsTest {
                                     .count()
                             == 2);
             Map<String, byte[]> old = new TreeMap<>(s.objects("s/"));
+            old.keySet().removeIf(FormatMark::isMark);
             BooleanSupplier areGone = () -> old.keySet().stream().noneMatch(s.world.bucket::containsKey);
             s.delete("buried");
             s.delete("replaced");

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The table of rules in docs/design.md: each client meets each fault of the proxy with appends, tails, reads, followers and workers. The clients' times are ten
+ * The table of rules in docs/limits.md: each client meets each fault of the proxy with appends, tails, reads, followers and workers. The clients' times are ten
  * times shorter than usual, and the slow line is ten times faster than 128 kbit/s.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
