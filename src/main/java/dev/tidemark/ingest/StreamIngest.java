@@ -22,6 +22,7 @@ import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.GapImports;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.RenewalErrors;
+import dev.tidemark.stream.StreamEdits;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
@@ -42,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamIngest implements Ingest {
     private final Streams streams;
+    private final StreamEdits changing;
     private final StreamWriter writer;
     private final BodyParser parser;
     private final Limits limits;
@@ -54,6 +56,7 @@ public final class StreamIngest implements Ingest {
      */
     public StreamIngest(
             Streams streams,
+            StreamEdits changing,
             Appends appends,
             GapImports gaps,
             BiFunction<LiveStream, Position, Future<Void>> archive,
@@ -61,6 +64,7 @@ public final class StreamIngest implements Ingest {
             Workers workers,
             EventLoop.Current loops) {
         this.streams = streams;
+        this.changing = changing;
         this.writer = new StreamWriter(streams, appends, gaps, archive, limits, loops);
         this.parser = new BodyParser(limits);
         this.limits = limits;
@@ -241,7 +245,7 @@ public final class StreamIngest implements Ingest {
             Map<String, @Nullable Object> others = new LinkedHashMap<>(settings);
             Adoption adoption = AdoptionChanges.take(name, others, there == null ? null : there.adoption());
             Map<Setting, @Nullable Object> changes = SettingChanges.parse(others);
-            return (adoption == null ? streams.put(name, changes) : streams.adopt(name, adoption, changes))
+            return (adoption == null ? changing.put(name, changes) : streams.adopt(name, adoption, changes))
                     .map(put -> new Put(info(put.stream()), put.created()));
         } catch (RuntimeException e) {
             return Future.failedFuture(e);
@@ -255,7 +259,7 @@ public final class StreamIngest implements Ingest {
 
     @Override
     public Future<String> delete(StreamName name) {
-        return streams.delete(name);
+        return changing.delete(name);
     }
 
     @Override

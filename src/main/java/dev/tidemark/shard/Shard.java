@@ -70,6 +70,7 @@ import dev.tidemark.spread.WriteCalls;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.RenewalErrors;
+import dev.tidemark.stream.StreamEdits;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Context;
@@ -593,10 +594,17 @@ public final class Shard {
         return backend(health, streams, keepers);
     }
 
-    private Backend backend(Health health, Streams directory, Appends appends) {
+    private Backend backend(Health health, StreamEdits changes, Appends appends) {
         Workers parsing = parsers(vertx, machine.cores());
         StreamIngest ingest = new StreamIngest(
-                directory, appends, keepers, storage::awaitDurable, options.limits(), parsing, new VertxLoops(vertx));
+                streams,
+                changes,
+                appends,
+                keepers,
+                storage::awaitDurable,
+                options.limits(),
+                parsing,
+                new VertxLoops(vertx));
         ManyAppends many =
                 new ManyAppends(ingest::storePart, options.limits(), parsing, CallerContext.of(vertx), clock);
         return new Backend(
@@ -677,7 +685,7 @@ public final class Shard {
             collections.appendThrough(members.news()::around);
             collections.begin(interim().isPresent());
         }
-        Backend backend = backend(health, members.streams(), members.news().around(keepers));
+        Backend backend = backend(health, members.changes(), members.news().around(keepers));
         return new InCluster(
                 backend,
                 Map.of(

@@ -11,9 +11,9 @@ import java.util.function.Function;
 /**
  * The parts that a cluster's shard has for spread streams.
  *
- * @param streams replaces the shard's directory for writers
+ * @param changes replaces the shard's directory for creations, changes and deletions
  */
-public record MemberShard(SpreadChanges streams, MemberNews news, LocalMembers calls) {
+public record MemberShard(SpreadChanges changes, MemberNews news, LocalMembers calls) {
     /**
      * Creates the parts, and resumes the changes that the previous owner has begun.
      *

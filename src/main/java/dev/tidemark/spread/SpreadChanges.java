@@ -1,10 +1,7 @@
 package dev.tidemark.spread;
 
-import dev.tidemark.event.NewEvent;
-import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
@@ -14,18 +11,15 @@ import dev.tidemark.read.LiveFollowers;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.KeyedSerializer;
-import dev.tidemark.stream.Expiry;
-import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.Streams;
+import dev.tidemark.stream.StreamEdits;
+import dev.tidemark.stream.Streams.Created;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * decides the change. The head then asks every member to apply that record, and retries until all have. After a
  * take-over, the next owner continues. Any event loop.
  */
-public final class SpreadChanges implements Streams {
+public final class SpreadChanges implements StreamEdits {
     private static final Logger LOG = LoggerFactory.getLogger(SpreadChanges.class);
     private static final long RETRY_MS = 200;
     private static final long RECHECK_MS = 5_000;
@@ -54,11 +48,6 @@ public final class SpreadChanges implements Streams {
         this.stopping = stopping;
         streams = directory.streams();
         rounds = new KeyedSerializer<>(ports.callers());
-    }
-
-    @Override
-    public @Nullable Problem ownershipRefusal() {
-        return streams.ownershipRefusal();
     }
 
     /** Finishes the changes that the last owner may have begun. */
@@ -142,21 +131,6 @@ public final class SpreadChanges implements Streams {
         all.putAll(changes);
         all.put(Setting.SPREAD, shards);
         return put(name, all);
-    }
-
-    @Override
-    public Future<Boolean> expire(StreamName name, Expiry expiry) {
-        return streams.expire(name, expiry);
-    }
-
-    @Override
-    public Future<Long> expiresInMs(StreamName name) {
-        return streams.expiresInMs(name);
-    }
-
-    @Override
-    public long count(List<String> prefixes) {
-        return streams.count(prefixes);
     }
 
     @Override
@@ -277,87 +251,5 @@ public final class SpreadChanges implements Streams {
         } else {
             ports.loops().loop().schedule(RETRY_MS, () -> repeat(head, settled));
         }
-    }
-
-    // ---- as in any shard
-
-    @Override
-    public @Nullable LiveStream find(StreamName name) {
-        return streams.find(name);
-    }
-
-    @Override
-    public List<String> collectionsOf(LiveStream source) {
-        return streams.collectionsOf(source);
-    }
-
-    @Override
-    public Future<@Nullable LiveStream> lookUp(StreamName name) {
-        return streams.lookUp(name);
-    }
-
-    @Override
-    public Future<@Nullable LiveStream> use(StreamName name) {
-        return streams.use(name);
-    }
-
-    @Override
-    public List<String> names(List<String> prefixes, String after, int limit) {
-        return streams.names(prefixes, after, limit);
-    }
-
-    @Override
-    public List<LiveStream> list(List<String> prefixes, String after, Predicate<String> wanted, int limit) {
-        return streams.list(prefixes, after, wanted, limit);
-    }
-
-    @Override
-    public List<LiveStream> list(List<String> prefixes, String after, int limit) {
-        return streams.list(prefixes, after, limit);
-    }
-
-    @Override
-    public Future<LiveStream> findOrCreate(StreamName name) {
-        return streams.findOrCreate(name);
-    }
-
-    @Override
-    public Future<LiveStream> findOrCreate(StreamName name, Map<Setting, ?> lifetimes) {
-        return streams.findOrCreate(name, lifetimes);
-    }
-
-    @Override
-    public @Nullable Future<Void> prepare(LiveStream stream, List<NewEvent> events) {
-        return streams.prepare(stream, events);
-    }
-
-    @Override
-    public Future<Void> listBlanks(LiveStream stream, List<Position> blanks) {
-        return streams.listBlanks(stream, blanks);
-    }
-
-    @Override
-    public Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
-        return streams.createIfAbsent(name, settings, byManager);
-    }
-
-    @Override
-    public Future<Void> renew(LiveStream stream) {
-        return streams.renew(stream);
-    }
-
-    @Override
-    public Future<Void> beginSequence(LiveStream stream) {
-        return streams.beginSequence(stream);
-    }
-
-    @Override
-    public Future<Created> adopt(StreamName name, Adoption adoption, Map<Setting, ?> changes) {
-        return streams.adopt(name, adoption, changes);
-    }
-
-    @Override
-    public Future<Void> release(LiveStream stream, Position entry) {
-        return streams.release(stream, entry);
     }
 }

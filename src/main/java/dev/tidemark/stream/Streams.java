@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The streams of this process, by name. Any thread. Futures complete on the caller's context and fail with a
  * {@link dev.tidemark.event.id.Problem}.
  */
-public interface Streams {
+public interface Streams extends StreamEdits {
     /** The stream of that name, or null. The stream may have expired, so requests call {@link #use} or {@link #lookUp} instead. */
     @Nullable
     LiveStream find(StreamName name);
@@ -91,13 +91,6 @@ public interface Streams {
     }
 
     /**
-     * Creates a stream, or merges settings into an existing one.
-     *
-     * @param changes new values; null resets to the default
-     */
-    Future<Created> put(StreamName name, Map<Setting, ?> changes);
-
-    /**
      * Creates a stream that adopts a key which other programs write, or merges settings into an existing stream of the same key.
      *
      * @param adoption the key, and the rules for trimming
@@ -166,13 +159,6 @@ public interface Streams {
     default Future<Boolean> expire(StreamName name, Expiry expiry) {
         return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams don't expire here"));
     }
-
-    /**
-     * Deletes a stream: tombstone first, then live log and archive. Fails with not found if there is no such stream.
-     *
-     * @return a sentence about what is left in the Redis that the stream came from; empty if nothing is
-     */
-    Future<String> delete(StreamName name);
 
     /**
      * Allows the trim of an adopted entry that is too large for the archive. Fails with not found if no such entry is held.

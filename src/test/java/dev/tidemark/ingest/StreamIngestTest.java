@@ -53,6 +53,7 @@ class StreamIngestTest {
     private final StreamIngest ingest = new StreamIngest(
             keeper,
             keeper,
+            keeper,
             (stream, from, to) -> Future.succeededFuture(),
             (stream, through) -> {
                 awaited = through;

@@ -326,7 +326,7 @@ final class TierPart {
 
         @Override
         public SafeMark withYoung(SafeMark ofSources) {
-            return young.withYoung(ofSources, sync::has);
+            return young.withYoung(ofSources, (folder, through) -> sync.has(folder, through));
         }
 
         @Override
