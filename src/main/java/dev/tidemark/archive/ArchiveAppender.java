@@ -66,14 +66,10 @@ public interface ArchiveAppender extends ArchiveReader {
      * The highest ordinal of a stripe that was archived before files were lost; 0 if none were lost. No ordinal up to
      * this one may be assigned again. Opens the archive.
      */
-    default long verifiedOrdinal(int stripe) {
-        return 0;
-    }
+    long verifiedOrdinal(int stripe);
 
     /** The newest event that is known to have been archived, even if its file was lost since. Opens the archive. */
-    default Position verifiedThrough() {
-        return end().watermark();
-    }
+    Position verifiedThrough();
 
     /**
      * Appends a slice of events, in blocks or as one excerpt each. The ids must rise, and lie above all earlier ones.
@@ -194,20 +190,17 @@ public interface ArchiveAppender extends ArchiveReader {
     Position prune(Position olderThan, long bytesMax, long keptMs, Position through);
 
     /** The oldest file if it is long; else null. */
-    default @Nullable LongFile oldestLongFile() {
-        return null;
-    }
+    @Nullable
+    LongFile oldestLongFile();
 
     /**
      * The damaged ranges that reads have found in the newest file, ascending. Empty unless a new one was found since
      * the last call.
      */
-    default List<Gap> takeHoles() {
-        return List.of();
-    }
+    List<Gap> takeHoles();
 
     /** Forgets the ranges of {@link #takeHoles}, so that they count as new when a read finds them again. */
-    default void forgetHoles() {}
+    void forgetHoles();
 
     /**
      * Rewrites the newest file, and replaces its damaged parts with the given events. Call this only between folds.
@@ -215,9 +208,7 @@ public interface ArchiveAppender extends ArchiveReader {
      * @param events in ascending order
      * @return false if the file is unchanged, because these events wouldn't make it complete
      */
-    default boolean repairHoles(List<Slice> events) {
-        return false;
-    }
+    boolean repairHoles(List<Slice> events);
 
     /**
      * Cuts the archive back to an event, because later parts are damaged and the caller can append them again. The old
@@ -229,7 +220,5 @@ public interface ArchiveAppender extends ArchiveReader {
     void close();
 
     /** True if the index of the newest file is half full. No I/O. */
-    default boolean isFillingUp() {
-        return false;
-    }
+    boolean isFillingUp();
 }

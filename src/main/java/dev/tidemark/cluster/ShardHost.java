@@ -40,9 +40,7 @@ public interface ShardHost {
      * True if a served shard has an interim server that Redis has forgotten, with all its events. Polled at every
      * heartbeat.
      */
-    default boolean isForgotten(int shard) {
-        return false;
-    }
+    boolean isForgotten(int shard);
 
     /**
      * True if a served shard has an interim server, and its successor for the next epoch is prepared here. Polled at
@@ -69,33 +67,23 @@ public interface ShardHost {
      *
      * @param spentMs the part of {@code shutdown_timeout} that has already passed
      */
-    default Future<Void> stopLast(int shard, long spentMs) {
-        return stop(shard, true);
-    }
+    Future<Void> stopLast(int shard, long spentMs);
 
     /** True if a served shard has an interim server, and the fetch of the archives for its successor isn't failing. */
-    default boolean isFetching(int shard) {
-        return false;
-    }
+    boolean isFetching(int shard);
 
     /**
      * True if a shard's server or start waits for the tier, or if a start has just failed for that reason. Polled at
      * every heartbeat.
      */
-    default boolean waitsForTier(int shard) {
-        return false;
-    }
+    boolean waitsForTier(int shard);
 
     /**
      * True if the last start of a shard has failed because this node's Redis is an outdated primary. A failover has
      * replaced that Redis, and the tier shows that the shard has had an owner on the new primary.
      */
-    default boolean hasLeftPrimary(int shard) {
-        return false;
-    }
+    boolean hasLeftPrimary(int shard);
 
     /** True if a served shard has an interim server. Polled at every heartbeat. */
-    default boolean isInterim(int shard) {
-        return false;
-    }
+    boolean isInterim(int shard);
 }

@@ -11,17 +11,14 @@ import org.jspecify.annotations.Nullable;
 public interface GroupStore {
 
     /** Records a use of the stream, before each call of a client; see {@link dev.tidemark.stream.Streams#use}. */
-    default Future<?> use(StreamName stream) {
-        return Future.succeededFuture();
-    }
+    Future<?> use(StreamName stream);
 
     /**
      * Returns null if this node certainly still owns the shard. If another node may have taken the shard over, returns
      * the error for a read-only call, which would otherwise show an outdated state.
      */
-    default @Nullable Problem doubtOfOwner() {
-        return null;
-    }
+    @Nullable
+    Problem doubtOfOwner();
 
     /** Returns the stream, or null if it doesn't exist. */
     @Nullable
@@ -35,9 +32,7 @@ public interface GroupStore {
     Future<JournalLog> openJournal(StreamId stream);
 
     /** True if both a stream and its journal are idle. */
-    default boolean isIdle(StreamName stream) {
-        return false;
-    }
+    boolean isIdle(StreamName stream);
 
     /** The names of all streams with a journal. */
     List<StreamName> withJournals();

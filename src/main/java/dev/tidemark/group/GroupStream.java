@@ -35,19 +35,13 @@ public interface GroupStream {
     }
 
     /** Number of pages that a read fetches at the same time: one for each member of a spread stream. */
-    default int members() {
-        return 1;
-    }
+    int members();
 
     /** A number that changes with each erasure in the stream, so that buffered events can be dropped then. */
-    default long erasures() {
-        return 0;
-    }
+    long erasures();
 
     /** False if neither retention nor an erasure or a fault can have removed an event. Needs no read. */
-    default boolean mayLackEvents() {
-        return true;
-    }
+    boolean mayLackEvents();
 
     /** Reads downwards from the current end. */
     Future<Reads.Scan> newestFirst();

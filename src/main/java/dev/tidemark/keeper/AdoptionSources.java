@@ -13,9 +13,7 @@ public interface AdoptionSources {
     List<String> names();
 
     /** True if a stream has adopted this key. */
-    default boolean has(Adoption adoption) {
-        return false;
-    }
+    boolean has(Adoption adoption);
 
     /** Starts to read a key's entries into its stream, or applies changed rules for trimming. */
     void adopted(LiveStream stream, Adoption adoption);
@@ -27,9 +25,7 @@ public interface AdoptionSources {
      * Returns {@link #status}, with the fields that need a request to Redis: the key's consumer groups, and whether
      * they hold up a trim.
      */
-    default Future<Map<String, Object>> statusWithGroups(LiveStream stream, Adoption adoption) {
-        return Future.succeededFuture(status(stream, adoption));
-    }
+    Future<Map<String, Object>> statusWithGroups(LiveStream stream, Adoption adoption);
 
     /**
      * Stops reading the key, and removes our consumer group from it. The key itself stays. A failure's message says
@@ -38,9 +34,7 @@ public interface AdoptionSources {
     Future<Void> stopAdopting(LiveStream stream);
 
     /** Like {@link #stopAdopting}, for a stream that has expired. Rules may adopt its key again. */
-    default Future<Void> expired(LiveStream stream) {
-        return stopAdopting(stream);
-    }
+    Future<Void> expired(LiveStream stream);
 
     /** The state of an adopted key in its Redis. */
     enum Key {
@@ -50,14 +44,10 @@ public interface AdoptionSources {
     }
 
     /** The key of an adopted stream, as the last poll found it. */
-    default Key key(LiveStream stream) {
-        return Key.UNKNOWN;
-    }
+    Key key(LiveStream stream);
 
     /** Polls the key now, and returns true if it is still missing. The future completes on the caller's context. */
-    default Future<Boolean> isStillGone(LiveStream stream) {
-        return Future.succeededFuture(false);
-    }
+    Future<Boolean> isStillGone(LiveStream stream);
 
     /**
      * Allows the trim of an entry that is too large for the archive. Fails with NOT_FOUND if no such entry holds up the

@@ -19,9 +19,7 @@ public interface StripeAppender extends LiveLogReader {
     Future<Void> append(StripeId stripe, NewEntries entries);
 
     /** Puts the events of an append into the form in which they are stored now. */
-    default NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
-        return new NewEntries(events, List.of(), packedBefore);
-    }
+    NewEntries entries(StripeId stripe, List<Event> events, long packedBefore);
 
     /**
      * Fences the stripe: afterwards Redis refuses every entry at or below {@code fence}, whoever sends it. Fails with
@@ -96,14 +94,10 @@ public interface StripeAppender extends LiveLogReader {
     record Quarantined(long moved, Position highest, Position last, boolean full) {}
 
     /** The reason why Redis's responses to writes are held back; empty if none is known. */
-    default String delay() {
-        return "";
-    }
+    String delay();
 
     /** True if writes wait for a replica that they can soon do without, and Redis has been silent for at most that time. */
-    default boolean waitsForReplicas(long silentMsMax) {
-        return false;
-    }
+    boolean waitsForReplicas(long silentMsMax);
 
     /** Number of commands that await a response. */
     int inFlight();

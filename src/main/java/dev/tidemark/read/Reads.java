@@ -33,9 +33,7 @@ public interface Reads {
      * Reads a {@link #tail} without counting as a use of the stream. An idle stream stays idle, unless it must be
      * opened to find its newest events.
      */
-    default Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
-        return tail(name, n, view, bytesMax);
-    }
+    Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax);
 
     /**
      * Counts the events after a reader's cursor, up to {@code through}. An idle stream stays idle, as with {@link
@@ -43,9 +41,7 @@ public interface Reads {
      *
      * @param after cursor or event id as sent; null for the earliest event
      */
-    default Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
-        return Unread.read(this, name, after, through, view);
-    }
+    Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view);
 
     /**
      * Waits for a stream's next event, for a subscription that keeps only its cursor so that the stream can be idle.
@@ -59,12 +55,10 @@ public interface Reads {
      * @param follower the caller's id in the stream's {@link dev.tidemark.stream.FollowerClaims}. After a wait, a
      *     deletion or an erasure waits for the caller's next wait or its {@link #release}
      */
-    default Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
-        return Future.succeededFuture(Quiet.NO);
-    }
+    Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower);
 
     /** Gives up the claim that {@link #await} has made. A failure is ignored, because a claim lapses by itself. */
-    default void release(StreamName name, long follower) {}
+    void release(StreamName name, long follower);
 
     /**
      * Starts a range read. No events are read before {@link Scan#next}. Fails if the range is invalid, or if the events
@@ -101,9 +95,8 @@ public interface Reads {
      * Waits until a collection has the events that its sources have acknowledged by now. Returns null unless the stream
      * is known to be a collection, which a node may learn only by a read.
      */
-    default @Nullable Future<Collected> collected(StreamName name, long waitMs) {
-        return null;
-    }
+    @Nullable
+    Future<Collected> collected(StreamName name, long waitMs);
 
     /** Returns a view of these reads in which a read of a collection doesn't wait for outstanding copies. */
     default Reads asStored() {

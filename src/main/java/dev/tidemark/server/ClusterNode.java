@@ -88,22 +88,16 @@ public final class ClusterNode {
         Dialer dialer(ShardLocations locations);
 
         /** Adds the metrics of the process. Blocking I/O. */
-        default void measure(Scrape out) {}
+        void measure(Scrape out);
 
         /** The reason why other nodes can't trust this one; empty if they can. */
-        default String untrusted() {
-            return "";
-        }
+        String untrusted();
 
         /** Warnings about tokens, keys and certificates. */
-        default List<String> warnings() {
-            return List.of();
-        }
+        List<String> warnings();
 
         /** Adds checks and metrics of the listeners to those of the node. */
-        default Health around(Health ofNode) {
-            return ofNode;
-        }
+        Health around(Health ofNode);
 
         Future<Void> open(Parts parts);
 

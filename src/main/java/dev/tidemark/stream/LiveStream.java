@@ -64,74 +64,50 @@ public interface LiveStream {
     boolean liveLogReachable();
 
     /** Ordinals of refused appends in a stripe, which aren't losses. Only those that the archive doesn't account for yet. */
-    default List<OrdinalRange> voided(int stripe) {
-        return List.of();
-    }
+    List<OrdinalRange> voided(int stripe);
 
     /** The losses in the stream's record that end above a position. */
-    default Losses recordedAbove(Position watermark) {
-        return Losses.NONE;
-    }
+    Losses recordedAbove(Position watermark);
 
     /** This stream's membership in a spread stream; null if the stream isn't a member. */
-    default @Nullable Membership membership() {
-        return null;
-    }
+    @Nullable
+    Membership membership();
 
-    default Erasure erasure() {
-        return Erasure.NONE;
-    }
+    Erasure erasure();
 
     /** A number that rises with each erasure, at a head also with those of the other members. */
-    default long erasures() {
-        return 0;
-    }
+    long erasures();
 
     /** The position below which entries must leave the live log, because they have erased payloads. */
-    default Position sweepsBelow() {
-        return Position.ZERO;
-    }
+    Position sweepsBelow();
 
     /** A position above which all new ids lie, since the stream was opened. It may be ahead of the tail. */
-    default Position newIdsAbove() {
-        return Position.ZERO;
-    }
+    Position newIdsAbove();
 
     /**
      * The end of the server's downtime that contains a time; 0 if there is none. If the data directory is an older copy, the original may have
      * acknowledged events then. Known while the stream is open.
      */
-    default long downtimeEndMs(long ms) {
-        return 0;
-    }
+    long downtimeEndMs(long ms);
 
     /** The highest position that this member was asked to reach: the newest event of its spread stream that the member knows of. */
-    default Position reached() {
-        return Position.ZERO;
-    }
+    Position reached();
 
     /** The positions up to which this member prunes for {@code archive_max_bytes}. A member never applies that limit itself. A journal is pruned in the same way. */
-    default ArchiveCut archiveCut() {
-        return ArchiveCut.NONE;
-    }
+    ArchiveCut archiveCut();
 
     /** Records that the archive was pruned as far as this size limit allows. */
-    default void prunedTo(long bytesMax) {}
+    void prunedTo(long bytesMax);
 
     /** The position up to which order is known to be final. For a member, that of its whole stream. */
-    default Position finalThrough() {
-        return snapshot().frontier();
-    }
+    Position finalThrough();
 
     /** The stream's finish; null if the stream accepts more events. Known once the stream is open. */
-    default @Nullable Finish finish() {
-        return null;
-    }
+    @Nullable
+    Finish finish();
 
     /** True if the newest event may have a {@link dev.tidemark.event.EventExtras#sequence}. */
-    default boolean isSequenced() {
-        return false;
-    }
+    boolean isSequenced();
 
     /** The error for an append to an adopted stream. */
     default Problem readOnly() {
@@ -146,120 +122,88 @@ public interface LiveStream {
     }
 
     /** The source and key that an adopted stream comes from; null for other streams. */
-    default @Nullable Adoption adoption() {
-        return null;
-    }
+    @Nullable
+    Adoption adoption();
 
     /** True if the stream ends with a loss that its record lacks, so that the next start has to detect the loss again. */
-    default boolean hasUnstoredLoss() {
-        return snapshot().endsWithLoss();
-    }
+    boolean hasUnstoredLoss();
 
     /**
      * The position up to which sealed events should be folded at once, because Redis has lost some of them, or because memory or Redis is
      * short. {@link Position#ZERO} for none.
      */
-    default Position foldSoonThrough() {
-        return Position.ZERO;
-    }
+    Position foldSoonThrough();
 
     /** The position up to which Redis was found to lack events that this process has; {@link Position#ZERO} if it never was. */
-    default Position redisLacksThrough() {
-        return Position.ZERO;
-    }
+    Position redisLacksThrough();
 
     /** True if the event loops of all its keepers were alive within this many milliseconds. Otherwise memory may be stale. */
-    default boolean areKeepersAlive(long withinMs) {
-        return true;
-    }
+    boolean areKeepersAlive(long withinMs);
 
     /**
      * True if all appends to this stream go through this process. Otherwise another server has the stream now, and memory lacks the newest
      * events.
      */
-    default boolean isOurs() {
-        return true;
-    }
+    boolean isOurs();
 
     /** True if the stream was deleted, so that none of its events may be delivered any more. */
     boolean isDeleted();
 
     /** True if another stream has this name now, because the adopted key was recreated. Readers continue in that stream. */
-    default boolean isRenewed() {
-        return false;
-    }
+    boolean isRenewed();
 
     /** True from the first step towards {@link #isRenewed}. The keeper and the archive may be gone then, but the name always has a stream. */
-    default boolean hasBegunRenewal() {
-        return false;
-    }
+    boolean hasBegunRenewal();
 
     /** True if the stream has no keeper and no keys in Redis now, because nobody has used it for a while. {@link #open} ends that. */
-    default boolean isIdle() {
-        return false;
-    }
+    boolean isIdle();
 
     /** True if the stream is idle, and opening it would find nothing beyond its archive. */
-    default boolean isIdleAndWhole() {
-        return false;
-    }
+    boolean isIdleAndWhole();
 
     /**
      * The newest event, if the stream was {@link #isIdleAndWhole} or its end was confirmed, and it hasn't been opened
      * since; otherwise null. An opening that fails doesn't change this.
      */
-    default @Nullable Position wholeThrough() {
-        return null;
-    }
+    @Nullable
+    Position wholeThrough();
 
     /**
      * Tries to find {@link #wholeThrough} for a stream that the previous process had open, with one question to Redis and
      * no opening. Null if there is nothing to try. Never fails, and completes on the caller's context.
      */
-    default @Nullable Future<Void> confirmEnd() {
-        return null;
-    }
+    @Nullable
+    Future<Void> confirmEnd();
 
     /**
      * Like {@link #wholeThrough}, but null unless the stream has followers, and its keeper lacks the connection to Redis.
      * Followers that didn't park would have kept the stream open. It can't be opened now, so its archive stands in.
      * It also stands in without followers while the disk is full, so that an operator can save the stream.
      */
-    default @Nullable Position standsInThrough() {
-        return null;
-    }
+    @Nullable
+    Position standsInThrough();
 
     /** The newest events of an idle stream, if a reader has found them lately; else empty. */
-    default List<Slice> idleTail() {
-        return List.of();
-    }
+    List<Slice> idleTail();
 
     /**
      * Records that a reader wants this many of the newest events, so that memory keeps them for a while.
      *
      * @param events {@link Integer#MAX_VALUE} to keep all that {@code tail_capacity} allows, for as long as the stream has followers
      */
-    default void recordReadDepth(int events) {}
+    void recordReadDepth(int events);
 
     /** The largest number of events that {@link #recordReadDepth} has recorded lately. */
-    default int readDepth() {
-        return 0;
-    }
+    int readDepth();
 
     /** The live log of a stream with one stripe, as its opening has found it; null if that isn't known. */
-    default FoldStatus.@Nullable LiveLog liveLogAtOpening() {
-        return null;
-    }
+    FoldStatus.@Nullable LiveLog liveLogAtOpening();
 
     /** True if the stream is young: the shared queue holds its newest archived events. */
-    default boolean isYoung() {
-        return false;
-    }
+    boolean isYoung();
 
     /** True for a young stream that this process has created, and that hasn't been idle. */
-    default boolean isNewAndYoung() {
-        return false;
-    }
+    boolean isNewAndYoung();
 
     /**
      * Calls {@code onAdvance} whenever the snapshot has more events, the stream is deleted, or the live log becomes reachable or unreachable. The calls are
@@ -270,30 +214,20 @@ public interface LiveStream {
     Runnable follow(Runnable onAdvance);
 
     /** Like {@link #follow}, but lets the stream become idle. The caller must hold this object meanwhile. */
-    default Runnable watch(Runnable onAdvance) {
-        return follow(onAdvance);
-    }
+    Runnable watch(Runnable onAdvance);
 
     /** Calls all listeners of {@link #follow} and {@link #watch}. */
-    default void wakeFollowers() {}
+    void wakeFollowers();
 
     /** The progress of the live followers. */
-    default FollowerClaims claims() {
-        return new FollowerClaims();
-    }
+    FollowerClaims claims();
 
     /** Retention removes no event above this position, because a collection needs the copies after its checkpoint. */
-    default Position prunableThrough() {
-        return Position.MAX;
-    }
+    Position prunableThrough();
 
     /** True if the stream may become idle, or {@link #isIdleAndWhole}. */
-    default boolean isWatchable() {
-        return false;
-    }
+    boolean isWatchable();
 
     /** False if no listener is notified when the stream advances. */
-    default boolean hasFollowers() {
-        return true;
-    }
+    boolean hasFollowers();
 }

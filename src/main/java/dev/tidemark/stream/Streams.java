@@ -25,9 +25,8 @@ public interface Streams extends StreamEdits {
     LiveStream find(StreamName name);
 
     /** The error to return instead of "not found" while another node may own these streams, and may have created new ones; otherwise null. */
-    default @Nullable Problem ownershipRefusal() {
-        return null;
-    }
+    @Nullable
+    Problem ownershipRefusal();
 
     /**
      * Waits until a collection has the events that its sources have acknowledged by now. Never fails.
@@ -40,9 +39,7 @@ public interface Streams extends StreamEdits {
     }
 
     /** The names of the collections that copy a stream. */
-    default List<String> collectionsOf(LiveStream source) {
-        return List.of();
-    }
+    List<String> collectionsOf(LiveStream source);
 
     /** The failure of a request whose stream isn't here. */
     default Problem absent(StreamName name) {
@@ -53,14 +50,10 @@ public interface Streams extends StreamEdits {
      * Finds a stream for a request; null if there is none. A stream whose {@code expire_after} is over is deleted first. The future never fails, and is
      * complete at once unless such an expiry is due.
      */
-    default Future<@Nullable LiveStream> lookUp(StreamName name) {
-        return Future.<@Nullable LiveStream>succeededFuture(find(name));
-    }
+    Future<@Nullable LiveStream> lookUp(StreamName name);
 
     /** The same as {@link #lookUp}, and keeps the stream awake and in memory for a while. */
-    default Future<@Nullable LiveStream> use(StreamName name) {
-        return lookUp(name);
-    }
+    Future<@Nullable LiveStream> use(StreamName name);
 
     /**
      * Lists streams in the order of their names. The cost depends only on the number of streams returned.
@@ -71,33 +64,20 @@ public interface Streams extends StreamEdits {
     List<LiveStream> list(List<String> prefixes, String after, int limit);
 
     /** Lists only the streams whose names a predicate accepts. Every name on the way has to be tested. */
-    default List<LiveStream> list(List<String> prefixes, String after, Predicate<String> wanted, int limit) {
-        return list(prefixes, after, Integer.MAX_VALUE).stream()
-                .filter(stream -> wanted.test(stream.name().value()))
-                .limit(limit)
-                .toList();
-    }
+    List<LiveStream> list(List<String> prefixes, String after, Predicate<String> wanted, int limit);
 
     /** The names of the streams that {@link #list} returns. Creates no object for an idle stream. */
-    default List<String> names(List<String> prefixes, String after, int limit) {
-        return list(prefixes, after, limit).stream()
-                .map(stream -> stream.name().value())
-                .toList();
-    }
+    List<String> names(List<String> prefixes, String after, int limit);
 
     /** Number of streams whose names have one of the prefixes. Creates no object for an idle stream. */
-    default long count(List<String> prefixes) {
-        return list(prefixes, "", Integer.MAX_VALUE).size();
-    }
+    long count(List<String> prefixes);
 
     /**
      * Creates a stream that adopts a key which other programs write, or merges settings into an existing stream of the same key.
      *
      * @param adoption the key, and the rules for trimming
      */
-    default Future<Created> adopt(StreamName name, Adoption adoption, Map<Setting, ?> changes) {
-        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be adopted here"));
-    }
+    Future<Created> adopt(StreamName name, Adoption adoption, Map<Setting, ?> changes);
 
     /** The origin and the progress of an adopted stream, by the field names of the API; empty for other streams. */
     default Map<String, Object> adopted(LiveStream stream) {
@@ -113,61 +93,44 @@ public interface Streams extends StreamEdits {
     Future<LiveStream> findOrCreate(StreamName name);
 
     /** The same as {@link #findOrCreate(StreamName)}. Only a stream that this call creates gets the lifetimes. */
-    default Future<LiveStream> findOrCreate(StreamName name, Map<Setting, ?> lifetimes) {
-        return findOrCreate(name);
-    }
+    Future<LiveStream> findOrCreate(StreamName name, Map<Setting, ?> lifetimes);
 
     /**
      * Stores the facts that the record must have before an append: that the stream may have a finish, blanks or notices, or that an import renews its lifetime.
      *
      * @return null if nothing needs storing
      */
-    default @Nullable Future<Void> prepare(LiveStream stream, List<NewEvent> events) {
-        return null;
-    }
+    @Nullable
+    Future<Void> prepare(LiveStream stream, List<NewEvent> events);
 
     /** Lists the blanks that an import has just appended in the stream's record, like other erased events. */
-    default Future<Void> listBlanks(LiveStream stream, List<Position> blanks) {
-        return Future.succeededFuture();
-    }
+    Future<Void> listBlanks(LiveStream stream, List<Position> blanks);
 
     /**
      * Creates a stream unless one has that name, and never changes one.
      *
      * @param byManager true to create the stream also without {@code streams.auto_create}
      */
-    default Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
-        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be created here"));
-    }
+    Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager);
 
     /** Records a read, if the stream's lifetime runs from its last use. */
-    default Future<Void> renew(LiveStream stream) {
-        return Future.succeededFuture();
-    }
+    Future<Void> renew(LiveStream stream);
 
     /** Makes the stream {@link LiveStream#isSequenced}. Must be called before an append with a sequence. */
-    default Future<Void> beginSequence(LiveStream stream) {
-        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams have no sequence here"));
-    }
+    Future<Void> beginSequence(LiveStream stream);
 
     /** Time until a stream expires unless an append comes; {@link Units#NONE} if it doesn't. Fails with not found if there is no such stream. */
-    default Future<Long> expiresInMs(StreamName name) {
-        return find(name) == null ? Future.failedFuture(Problem.noStream(name)) : Future.succeededFuture(Units.NONE);
-    }
+    Future<Long> expiresInMs(StreamName name);
 
     /** Sets {@code expire_after}, counted from now. False if a condition doesn't hold. Fails with not found if there is no such stream. */
-    default Future<Boolean> expire(StreamName name, Expiry expiry) {
-        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams don't expire here"));
-    }
+    Future<Boolean> expire(StreamName name, Expiry expiry);
 
     /**
      * Allows the trim of an adopted entry that is too large for the archive. Fails with not found if no such entry is held.
      *
      * @param entry its id
      */
-    default Future<Void> release(LiveStream stream, Position entry) {
-        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be adopted here"));
-    }
+    Future<Void> release(LiveStream stream, Position entry);
 
     /** Remembers the cursor of a reader that has all events of a stream that has just been deleted. */
     default void keepEndOfDeleted(StreamName name, Cursor end) {}

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #damage}: events in a range can't be read any more.
  * </ul>
  */
-public final class MemoryArchive implements ArchiveAppender {
+public final class MemoryArchive implements BareAppender {
     private static final long HOUR_MS = 3_600_000;
 
     /**

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /** A process with a real {@link Node}. Its shards only take time to start and stop. */
-final class StubNode implements ShardHost {
+final class StubNode implements BareHost {
     final String id;
     final String url;
     final SimulatedLoop loop;

@@ -12,9 +12,9 @@ import dev.tidemark.read.StreamReads;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Workers;
+import dev.tidemark.stream.BareStreams;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
 import java.util.List;
@@ -79,7 +79,7 @@ public final class SimulatedReads {
         }
     }
 
-    private record Found(Function<StreamName, LiveStream> streams) implements Streams {
+    private record Found(Function<StreamName, LiveStream> streams) implements BareStreams {
         @Override
         public LiveStream find(StreamName name) {
             return streams.apply(name);

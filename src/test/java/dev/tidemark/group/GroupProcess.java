@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Random;
 
 /** The real groups of one process, over a simulated stream with its real reads, and a journal whose appends take time and may fail. */
-final class GroupProcess implements GroupStore, JournalLog, EventLoop {
+final class GroupProcess implements BareGroupStore, JournalLog, EventLoop {
 
     final ShardGroups groups;
     final ClientMemory memory = ClientMemory.unlimited();

@@ -8,10 +8,10 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.BareReads;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
-import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
@@ -31,7 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Reads over {@link FakeStream}s; subscriptions are driven by the test. */
-final class FakeReads implements Reads {
+final class FakeReads implements BareReads {
     final Map<String, FakeStream> streams = new ConcurrentHashMap<>();
     final BlockingQueue<FakeSubscription> subscriptions = new LinkedBlockingQueue<>();
     final BlockingQueue<ReadRequest> scans = new LinkedBlockingQueue<>();

@@ -13,8 +13,9 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.stream.Appends;
+import dev.tidemark.stream.BareStream;
+import dev.tidemark.stream.BareStreams;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Streams in a map and appends in lists; one thread. */
-final class FakeKeeper implements Streams, Appends {
+final class FakeKeeper implements BareStreams, Appends {
     private final Map<StreamName, Stream> streams = new TreeMap<>();
     private long generations;
     private long minted;
@@ -124,7 +125,7 @@ final class FakeKeeper implements Streams, Appends {
         return streams.remove(name) == null ? Future.failedFuture(Problem.noStream(name)) : Future.succeededFuture("");
     }
 
-    private static final class Stream implements LiveStream {
+    private static final class Stream implements BareStream {
         private final StreamId id;
         private final List<NewEvent> events = new ArrayList<>();
         private StreamSettings settings = StreamSettings.DEFAULT;

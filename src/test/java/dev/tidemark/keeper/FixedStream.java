@@ -3,7 +3,7 @@ package dev.tidemark.keeper;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
-import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.BareStream;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A stream whose state a test sets. The snapshot is that of its last stripe, and the others stay closed. */
-public final class FixedStream implements LiveStream {
+public final class FixedStream implements BareStream {
     private final StreamId id;
     private final StreamSettings settings;
     public final List<Runnable> followers = new CopyOnWriteArrayList<>();

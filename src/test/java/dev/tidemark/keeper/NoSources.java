@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A server from which no stream is adopted. */
-public enum NoSources implements AdoptionSources {
+public enum NoSources implements BareAdoptionSources {
     NONE;
 
     @Override

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** The appender over a {@link FakeConnection}. */
-final class FakeAppender implements StripeAppender {
+final class FakeAppender implements BareStripeAppender {
     private final FakeLiveLog log;
     private final FakeConnection connection;
     private long bytesInFlight;

@@ -34,12 +34,13 @@ import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
+import dev.tidemark.stream.BareStream;
+import dev.tidemark.stream.BareStreams;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.Losses;
-import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeSnapshot;
 import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
@@ -67,7 +68,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Fault model: Redis or archive away; entries removed by others; a retired stream; memory that releases unfolded chunks. Every
  * command to Redis is executed and answered in two steps, in order; worker tasks run in any order; loop tasks in theirs.
  */
-public final class World implements LiveStream, Workers, EventLoop, Clock, Streams {
+public final class World implements BareStream, Workers, EventLoop, Clock, BareStreams {
     public static final long START_MS = EventId.EPOCH_MS + 1_000;
 
     public final StreamId id = new StreamId(new StreamName("flights"), new Generation(77));

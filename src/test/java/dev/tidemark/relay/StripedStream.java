@@ -11,7 +11,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.Snapshots;
 import dev.tidemark.read.World;
 import dev.tidemark.stream.ArrivalLog;
-import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.BareStream;
 import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
@@ -22,7 +22,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /** A stream with stripes, a window, or both. It lies wholly in memory, and its frontier moves when the test says so. */
-final class StripedStream implements LiveStream {
+final class StripedStream implements BareStream {
     final List<Event> all = new ArrayList<>();
 
     @Nullable

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.server.BareListeners;
 import dev.tidemark.server.ClusterNode;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
@@ -171,7 +172,7 @@ abstract class Owner {
         }
     }
 
-    static final class OfNode extends Owner implements ClusterNode.Listeners {
+    static final class OfNode extends Owner implements BareListeners {
         final String url = configuration.nodeUrl().toString();
 
         /** Null unless the node listens. */

@@ -67,14 +67,10 @@ public final class Replicas {
         boolean allowsAppends();
 
         /** True while a next owner may find the promise that each replica has all events, even one that has just joined. */
-        default boolean vouchesForReplicas() {
-            return false;
-        }
+        boolean vouchesForReplicas();
 
         /** True for a Redis Cluster, whose replaced primaries stop by themselves. */
-        default boolean hasOnePrimary() {
-            return false;
-        }
+        boolean hasOnePrimary();
     }
 
     /** The commands of a connection that has just written. */

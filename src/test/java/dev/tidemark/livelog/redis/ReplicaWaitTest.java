@@ -77,7 +77,7 @@ class ReplicaWaitTest {
                 options.contains("sentinels") ? () -> new Sentinels.Findings("", ranks, knownToSentinels) : null,
                 clock);
         if (options.contains("witness")) {
-            replicas.reportTo(new Replicas.Witness() {
+            replicas.reportTo(new BareWitness() {
                 @Override
                 public void counted() {
                     reports++;
