@@ -298,7 +298,7 @@ class Connection:
         with suppress(ValueError):
             problem.setdefault("retry_after_ms", 1000 * int(response.header("Retry-After")))
         error = error_of(problem | {"status": response.status})
-        # An older server's 404 for a route is no response of that route.
+        # A 404 for an unknown route is no response of that route.
         if error.kind and (response.status != 404 or str(error).startswith("there is no stream")):
             self.endpoint.known_routes.add(route)
         elif not error.kind and is_outage(response.status) and route in self.endpoint.known_routes:

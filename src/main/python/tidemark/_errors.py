@@ -122,7 +122,7 @@ def is_absent_stream(error: NotFound) -> bool:
 
 
 def with_advice(error: TidemarkError, route: str) -> TidemarkError:
-    """Explains the 404 of a route that older servers lack."""
+    """Explains the 404 of a route that a proxy may lack."""
     if error.status == 404 and not error.retryable:
         error.args = (f"the server or a proxy lacks the route {route}; upgrade the server, or check the URL",)
     return error

@@ -213,7 +213,7 @@ async function refusalIn(answer, address, method) {
   const problem = { ...await answer.json().catch(() => ({})), status: answer.status };
   if (problem.type) problem.problem ??= problem.type;
   if (isTidemarks(problem) && !answer.redirected) {
-    // An older server's 404 for a route is no response of that route.
+    // A 404 for an unknown route is no response of that route.
     if (answer.status !== 404 || isAbsence(problem)) noteKnown(address);
   } else if (isKnown(address) && (isTidemarks(problem) ? answer.status === 405 : answer.redirected || isOutage(answer.status))) {
     // A redirect turns a POST into a GET, which the server refuses with 405.

@@ -106,7 +106,9 @@ public interface ArchiveReader {
      * @param bytesMax the page ends with the event that reaches this size, so it has at least one event if there is one
      * @throws ArchiveException if the archive can't be read; a damaged part is a gap in the page, not an error
      */
-    ArchivePage read(Position after, Position through, int eventsMax, int bytesMax);
+    default ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
+        return read(after, through, eventsMax, bytesMax, null);
+    }
 
     /**
      * Reads the newest events with {@code from <= id < before}. The page is in ascending order.
@@ -114,25 +116,22 @@ public interface ArchiveReader {
      * @param before capped just above the watermark
      * @throws ArchiveException as {@link #read}
      */
-    ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax);
+    default ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+        return readReverse(before, from, eventsMax, bytesMax, null);
+    }
 
     /**
      * Like {@link #read(Position, Position, int, int)}, but may omit events that don't pass a filter. Omitted events
      * are counted in the sieve, and count towards {@code bytesMax} at a discount. The oldest and the newest event of
      * the page's range are always included.
      */
-    default ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
-        return read(after, through, eventsMax, bytesMax);
-    }
+    ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve);
 
     /**
      * Like {@link #readReverse(Position, Position, int, int)}, but may omit events that don't pass a filter, as a
      * forward read does.
      */
-    default ArchivePage readReverse(
-            Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
-        return readReverse(before, from, eventsMax, bytesMax);
-    }
+    ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve);
 
     /** A check of everything up to the present W. Doesn't disturb appends and reads. Opens the archive. */
     StreamCheck check();

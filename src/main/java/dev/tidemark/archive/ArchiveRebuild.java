@@ -50,7 +50,6 @@ import java.util.function.LongConsumer;
  * </ul>
  */
 public final class ArchiveRebuild implements AutoCloseable {
-    private final Archive archives;
     private final StreamArchive archive;
     private final StreamRecord record;
     private final RollFiles rollFiles;
@@ -143,7 +142,6 @@ public final class ArchiveRebuild implements AutoCloseable {
      *     stream, so the rebuild replays that time to get the same files as the old archive
      */
     public ArchiveRebuild(Archive archives, StreamRecord record, Position needed, LongConsumer foldMs) {
-        this.archives = archives;
         this.record = record;
         rollFiles = RollFiles.of(record.fixed().roll());
         this.needed = needed;

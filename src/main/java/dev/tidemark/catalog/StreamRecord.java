@@ -107,39 +107,6 @@ public record StreamRecord(
         }
     }
 
-    /** The record of a stream that replaces none. */
-    public StreamRecord(
-            StreamId id,
-            Map<Setting, ?> settings,
-            long createdMs,
-            boolean deleted,
-            @Nullable Adoption adoption,
-            long revision,
-            @Nullable KeyEnds keyEnds,
-            @Nullable Membership membership,
-            @Nullable Life life,
-            long afterLoss,
-            int eventsFormat,
-            List<StoredLoss> losses,
-            Erasure erasure) {
-        this(
-                id,
-                settings,
-                createdMs,
-                deleted,
-                adoption,
-                revision,
-                keyEnds,
-                membership,
-                life,
-                afterLoss,
-                eventsFormat,
-                losses,
-                erasure,
-                false,
-                null);
-    }
-
     /** The record of a stream without a {@link Life}. */
     public StreamRecord(
             StreamId id,
@@ -163,7 +130,9 @@ public record StreamRecord(
                 0,
                 0,
                 List.of(),
-                Erasure.NONE);
+                Erasure.NONE,
+                false,
+                null);
     }
 
     /** A record that was never changed. */

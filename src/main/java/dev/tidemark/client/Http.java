@@ -376,7 +376,7 @@ final class Http {
         TidemarkException refusal =
                 TidemarkException.ofResponse(status, retryAfterMs(headers), body, redirect + throughProxy() + advice);
         if (refusal.isTidemarks()) {
-            // An older server's 404 for a route is no response of that route.
+            // A 404 for an unknown route is no response of that route.
             if (status != 404 || refusal.detail().startsWith("there is no stream")) {
                 known.add(address);
             }

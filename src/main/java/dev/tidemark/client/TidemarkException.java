@@ -208,7 +208,7 @@ public final class TidemarkException extends RuntimeException {
         return copy;
     }
 
-    /** Explains the 404 of a route that older servers lack. */
+    /** Explains the 404 of a route that a proxy may lack. */
     TidemarkException ofNewRoute(String route) {
         return status == 404
                 ? with(null, "; the server or a proxy lacks " + route + ", so upgrade the server or check the URL")

@@ -68,48 +68,8 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
             }
 
             @Override
-            public boolean isInterim(int shard) {
-                return host.isInterim(shard);
-            }
-
-            @Override
-            public boolean isFetching(int shard) {
-                return host.isFetching(shard);
-            }
-
-            @Override
-            public long progress(int shard) {
-                return host.progress(shard);
-            }
-
-            @Override
-            public boolean isFenced(int shard) {
-                return host.isFenced(shard);
-            }
-
-            @Override
-            public boolean isForgotten(int shard) {
-                return host.isForgotten(shard);
-            }
-
-            @Override
-            public boolean isReplaced(int shard) {
-                return host.isReplaced(shard);
-            }
-
-            @Override
-            public boolean waitsForTier(int shard) {
-                return host.waitsForTier(shard);
-            }
-
-            @Override
-            public boolean hasLeftPrimary(int shard) {
-                return host.hasLeftPrimary(shard);
-            }
-
-            @Override
-            public String trouble() {
-                return host.trouble();
+            public Status status() {
+                return host.status();
             }
         };
     }

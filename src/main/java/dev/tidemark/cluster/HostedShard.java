@@ -155,7 +155,7 @@ public final class HostedShard {
         // registered as an undo step. The step that is registered last runs first, so stop() begins with the save. By
         // then the shard counts as stopping, and background work such as expiry changes nothing any more.
         shard().endCopying();
-        steps.undoBy(() -> shard().finalStop()
+        steps.undoBy(() -> shard().departure()
                 .save(timeoutMs)
                 .transform(saved -> leave(true))
                 .onComplete(left));

@@ -7,7 +7,7 @@ import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxContexts;
-import dev.tidemark.shard.FinalStop;
+import dev.tidemark.shard.Departure;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by one event loop. Any thread may call the methods that only report a state, such as {@link #progress},
  * {@link #isFenced} and {@link #trouble}.
  */
-public final class LocalShards implements ShardHost {
+public final class LocalShards implements ShardHost, ShardHost.Status {
     private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
     private static final int FLUSH_SECONDS_MAX = 3;
 
@@ -450,6 +450,11 @@ public final class LocalShards implements ShardHost {
     }
 
     @Override
+    public Status status() {
+        return this;
+    }
+
+    @Override
     public String trouble() {
         return directories.trouble();
     }
@@ -491,7 +496,7 @@ public final class LocalShards implements ShardHost {
 
     @Override
     public Future<Void> stopLast(int number, long spentMs) {
-        FinalStop last = server(number).shard().finalStop();
+        Departure last = server(number).shard().departure();
         long leftMs = Math.max(LAST_FOLD_MS_MIN, settings.shutdownTimeoutMs() - spentMs);
         return stop(number, /* inOrder= */ true, server -> server.leaveLast(leftMs))
                 .andThen(stopped -> {

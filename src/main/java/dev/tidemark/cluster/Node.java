@@ -208,7 +208,7 @@ public final class Node implements ShardMap {
     private void leaveAfterStarts() {
         boolean arriving = !hosted.isSteady()
                 || !taking.isEmpty()
-                || hosted.serving().keySet().stream().anyMatch(host::isFetching);
+                || hosted.serving().keySet().stream().anyMatch(host.status()::isFetching);
         if (arriving && isLast() && !hosted.failedLately() && nowMs() - leavingSinceMs < LEAVING_MS) {
             loop.schedule(BEAT_MS_MOVING, this::leaveAfterStarts);
         } else {
@@ -377,7 +377,8 @@ public final class Node implements ShardMap {
         // Redis read its clock between the request and now. The time by which its reading lies outside that interval is
         // the least possible skew. If the request left at 1,000, the response came at 1,020, and Redis says 1,500, the
         // clocks differ by at least 480 ms.
-        fitness.update(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
+        fitness.update(
+                host.status().trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
         liveness.update(rows.nodes(), rows.removed(), nowMs());
 
         owners.applyTable(rows);
@@ -438,7 +439,7 @@ public final class Node implements ShardMap {
         moveOneShard();
         if (!joinProgress.isOver()) {
             Set<Integer> served = hosted.serving().keySet();
-            joinProgress.update(served.size(), served.stream().anyMatch(host::isInterim));
+            joinProgress.update(served.size(), served.stream().anyMatch(host.status()::isInterim));
         }
         publish();
     }
@@ -462,7 +463,7 @@ public final class Node implements ShardMap {
             boolean isFenced = hosted.isFenced(shard);
             // Redis has gone back to a state from before this interim server's start, so its events are lost without a
             // trace. Record the suspicion, so that the next owner reports a gap.
-            if (isFenced && host.isForgotten(shard)) {
+            if (isFenced && host.status().isForgotten(shard)) {
                 suspectedLosses.forgotten(shard, new Owner(epoch, id));
             }
             if (!isMine(shard) || owners.of(shard).epoch() != epoch) {
@@ -471,7 +472,7 @@ public final class Node implements ShardMap {
             } else if (isFenced) {
                 LOG.warn("the server of shard {} is fenced under epoch {}", shard, epoch);
                 hosted.stop(shard, /* inOrder= */ false, Future::succeededFuture);
-            } else if (host.isReplaced(shard) && !leaving && hosted.isSteady()) {
+            } else if (host.status().isReplaced(shard) && !leaving && hosted.isSteady()) {
                 // After this stop, raiseEndedEpochs() requests the next epoch, under which the successor starts.
                 // isSteady() lets only one shard do this at a time, because starts wait for each other.
                 hosted.stop(shard, /* inOrder= */ true, Future::succeededFuture);

@@ -30,30 +30,6 @@ public interface ShardHost {
      */
     Future<Void> start(int shard, long epoch, boolean doubted);
 
-    /** A number that changes while the start of a shard makes progress. Polled at every heartbeat. */
-    long progress(int shard);
-
-    /** True if another server has taken Redis or the tier from a served shard for good. Polled at every heartbeat. */
-    boolean isFenced(int shard);
-
-    /**
-     * True if a served shard has an interim server that Redis has forgotten, with all its events. Polled at every
-     * heartbeat.
-     */
-    boolean isForgotten(int shard);
-
-    /**
-     * True if a served shard has an interim server, and its successor for the next epoch is prepared here. Polled at
-     * every heartbeat.
-     */
-    boolean isReplaced(int shard);
-
-    /**
-     * The reason why shards can't work well on this node, such as a full disk; empty if there is none. Polled at every
-     * heartbeat.
-     */
-    String trouble();
-
     /**
      * Stops a shard's server.
      *
@@ -69,21 +45,46 @@ public interface ShardHost {
      */
     Future<Void> stopLast(int shard, long spentMs);
 
-    /** True if a served shard has an interim server, and the fetch of the archives for its successor isn't failing. */
-    boolean isFetching(int shard);
+    Status status();
 
-    /**
-     * True if a shard's server or start waits for the tier, or if a start has just failed for that reason. Polled at
-     * every heartbeat.
-     */
-    boolean waitsForTier(int shard);
+    /** The state of the shards, which the node polls at every heartbeat. Any thread. */
+    interface Status {
+        /** A number that changes while the start of a shard makes progress. */
+        long progress(int shard);
 
-    /**
-     * True if the last start of a shard has failed because this node's Redis is an outdated primary. A failover has
-     * replaced that Redis, and the tier shows that the shard has had an owner on the new primary.
-     */
-    boolean hasLeftPrimary(int shard);
+        /** True if another server has taken Redis or the tier from a served shard for good. */
+        boolean isFenced(int shard);
 
-    /** True if a served shard has an interim server. Polled at every heartbeat. */
-    boolean isInterim(int shard);
+        /**
+         * True if a served shard has an interim server that Redis has forgotten, with all its events.
+         */
+        boolean isForgotten(int shard);
+
+        /**
+         * True if a served shard has an interim server, and its successor for the next epoch is prepared here.
+         */
+        boolean isReplaced(int shard);
+
+        /**
+         * The reason why shards can't work well on this node, such as a full disk; empty if there is none.
+         */
+        String trouble();
+
+        /** True if a served shard has an interim server, and the fetch of the archives for its successor isn't failing. */
+        boolean isFetching(int shard);
+
+        /**
+         * True if a shard's server or start waits for the tier, or if a start has just failed for that reason.
+         */
+        boolean waitsForTier(int shard);
+
+        /**
+         * True if the last start of a shard has failed because this node's Redis is an outdated primary. A failover has
+         * replaced that Redis, and the tier shows that the shard has had an owner on the new primary.
+         */
+        boolean hasLeftPrimary(int shard);
+
+        /** True if a served shard has an interim server. */
+        boolean isInterim(int shard);
+    }
 }

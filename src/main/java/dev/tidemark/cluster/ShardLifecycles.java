@@ -139,7 +139,7 @@ final class ShardLifecycles {
      * One server. It is <i>stuck</i> if it is starting or stopping, and {@code sinceMs} is {@link ShardHost#STUCK_MS}
      * ago.
      *
-     * @param progress the last value of {@link ShardHost#progress} that was seen during the start
+     * @param progress the last value of {@link ShardHost.Status#progress} that was seen during the start
      * @param sinceMs time at which the stage began, or at which {@code progress} last changed
      */
     private record Hosted(long epoch, Stage stage, long progress, long sinceMs) {}
@@ -168,7 +168,7 @@ final class ShardLifecycles {
     /** Number of starting servers, without those that are stuck or wait for the tier. */
     long starting() {
         return shards.entrySet().stream()
-                .filter(shard -> !host.waitsForTier(shard.getKey()))
+                .filter(shard -> !host.status().waitsForTier(shard.getKey()))
                 .map(Map.Entry::getValue)
                 .filter(hosted -> hosted.stage == Stage.STARTING && nowMs() - hosted.sinceMs < ShardHost.STUCK_MS)
                 .count();
@@ -179,7 +179,7 @@ final class ShardLifecycles {
      */
     SortedMap<Integer, Long> waiting() {
         SortedMap<Integer, Long> waiting = new TreeMap<>(startedEpochs);
-        waiting.keySet().removeIf(shard -> !host.waitsForTier(shard));
+        waiting.keySet().removeIf(shard -> !host.status().waitsForTier(shard));
         return waiting;
     }
 
@@ -221,9 +221,10 @@ final class ShardLifecycles {
      */
     SortedMap<Integer, Long> changing() {
         // A slow start is not stuck while it makes progress, so record any progress first.
-        shards.replaceAll((shard, hosted) -> hosted.stage == Stage.STARTING && host.progress(shard) != hosted.progress
-                ? new Hosted(hosted.epoch, hosted.stage, host.progress(shard), nowMs())
-                : hosted);
+        shards.replaceAll((shard, hosted) ->
+                hosted.stage == Stage.STARTING && host.status().progress(shard) != hosted.progress
+                        ? new Hosted(hosted.epoch, hosted.stage, host.status().progress(shard), nowMs())
+                        : hosted);
         SortedMap<Integer, Long> changing = new TreeMap<>();
         shards.forEach((shard, hosted) -> {
             if (hosted.stage != Stage.SERVING && nowMs() - hosted.sinceMs < ShardHost.STUCK_MS) {
@@ -303,7 +304,7 @@ final class ShardLifecycles {
 
     /** True if the shard's server here must stop, because another owner has shut it out of Redis or the tier. */
     boolean isFenced(int shard) {
-        return host.isFenced(shard);
+        return host.status().isFenced(shard);
     }
 
     /**
@@ -348,7 +349,7 @@ final class ShardLifecycles {
             notAcceptingForMs = Math.min(NOT_ACCEPTING_MS_MAX, 2 * notAcceptingForMs);
         }
         pausing.add(shard);
-        if (host.hasLeftPrimary(shard)) {
+        if (host.status().hasLeftPrimary(shard)) {
             backoffMs.merge(shard, START_AGAIN_MS, (last, first) -> Math.min(START_AGAIN_MS_MAX, 2 * last));
         } else {
             backoffMs.remove(shard);

@@ -52,7 +52,7 @@ public final class AdoptedStreams implements AdoptedWriter {
      */
     private static @Nullable AdoptedKeyState keyStateFromRecord(LiveStream stream) {
         StreamRecord.KeyEnds ends = ((KeeperStream) stream).entry.record().keyEnds();
-        return ends == null ? null : new AdoptedKeyState(ends.began(), ends.lostThrough(), null, true);
+        return ends == null ? null : new AdoptedKeyState(ends.began(), ends.lostThrough(), null, true, false);
     }
 
     @Override

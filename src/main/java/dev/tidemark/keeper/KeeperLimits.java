@@ -26,28 +26,6 @@ public record KeeperLimits(
         long resumeMs,
         long roomMs,
         boolean followsReaders) {
-    /** Limits under which no append waits for room, and {@code tail_capacity} is fixed. */
-    public KeeperLimits(
-            int inFlightEventsMax,
-            long inFlightBytesMax,
-            int waitingMax,
-            long memoryBytesMax,
-            long acceptanceBytesMax,
-            long idleMs,
-            long openMs,
-            long resumeMs) {
-        this(
-                inFlightEventsMax,
-                inFlightBytesMax,
-                waitingMax,
-                memoryBytesMax,
-                acceptanceBytesMax,
-                idleMs,
-                openMs,
-                resumeMs,
-                0,
-                false);
-    }
 
     public KeeperLimits with(long newRoomMs, boolean newFollowsReaders) {
         return new KeeperLimits(
@@ -65,6 +43,7 @@ public record KeeperLimits(
 
     /** The default limits, with those that the configuration sets. */
     public static KeeperLimits of(long memoryBytesMax, long acceptanceBytesMax, long idleMs) {
-        return new KeeperLimits(100_000, 64 << 20, 10_000, memoryBytesMax, acceptanceBytesMax, idleMs, 10_000, 900);
+        return new KeeperLimits(
+                100_000, 64 << 20, 10_000, memoryBytesMax, acceptanceBytesMax, idleMs, 10_000, 900, 0, false);
     }
 }

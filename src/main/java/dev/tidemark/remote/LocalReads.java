@@ -189,7 +189,8 @@ public final class LocalReads implements ShardReads {
                         found.gap(),
                         found.first(),
                         found.seam(),
-                        found.stream().stripes()));
+                        found.stream().stripes(),
+                        ""));
     }
 
     @Override

@@ -126,19 +126,7 @@ public interface ShardReads {
             List<Slice> first,
             Seam seam,
             int parts,
-            String spread) {
-        /** The beginning in a stream that isn't spread. */
-        public Start(
-                StreamId stream,
-                Cursor cursor,
-                boolean fromEarliest,
-                @Nullable Gap gap,
-                List<Slice> first,
-                Seam seam,
-                int parts) {
-            this(stream, cursor, fromEarliest, gap, first, seam, parts, "");
-        }
-    }
+            String spread) {}
 
     /**
      * The refusal of a read by name, if the stream is only a member. Its fields describe the whole stream. Null for

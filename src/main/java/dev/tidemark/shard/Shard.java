@@ -523,7 +523,7 @@ public final class Shard {
      * leaves the evidence for the next owner in its fence.
      */
     public Future<Void> beforeHandOver() {
-        return Future.join(storage.succession().beforeHandOver(), resumed(HandOver.CONFIRM_MS))
+        return Future.join(storage.departure().beforeHandOver(), resumed(HandOver.CONFIRM_MS))
                 .onFailure(failure -> mayHideLoss = true)
                 .mapEmpty();
     }
@@ -543,7 +543,7 @@ public final class Shard {
     /** Waits briefly for the stripes that still have to replace a fence which marks a loss. */
     private Future<Boolean> awaitOrdinaryFences() {
         BooleanSupplier areOrdinary = () -> streams.view().stream().noneMatch(KeeperStream::marksRepairableLoss);
-        return areOrdinary.getAsBoolean() || storage.succession().hasEventsOnlyHere()
+        return areOrdinary.getAsBoolean() || storage.departure().hasEventsOnlyHere()
                 ? Future.succeededFuture(false)
                 : until(() -> areOrdinary.getAsBoolean() && !isCutOff(), HandOver.CONFIRM_MS);
     }
@@ -562,8 +562,8 @@ public final class Shard {
     }
 
     /** The steps for the stop of a cluster's shard that no other node takes over. */
-    public FinalStop finalStop() {
-        return storage;
+    public Departure departure() {
+        return storage.departure();
     }
 
     /**
@@ -777,7 +777,7 @@ public final class Shard {
 
         @Override
         public boolean hasEventsOnlyHere() {
-            return storage.succession().hasEventsOnlyHere() || liveLog.waitsForTier();
+            return storage.departure().hasEventsOnlyHere() || liveLog.waitsForTier();
         }
 
         @Override
@@ -792,17 +792,17 @@ public final class Shard {
 
         @Override
         public Future<Void> repairRegistry() {
-            return storage.succession().repairRegistry();
+            return storage.departure().repairRegistry();
         }
 
         @Override
         public Future<?> foldOpenStreams() {
-            return storage.succession().foldOpenStreams();
+            return storage.departure().foldOpenStreams();
         }
 
         @Override
         public Future<Void> upload() {
-            return storage.succession().upload();
+            return storage.departure().upload();
         }
 
         @Override
@@ -831,7 +831,7 @@ public final class Shard {
 
         @Override
         public Future<?> writeStopToTier() {
-            return storage.succession().leaveMark();
+            return storage.departure().leaveMark();
         }
 
         @Override

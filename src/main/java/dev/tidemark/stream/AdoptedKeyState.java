@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record AdoptedKeyState(
         long began, Position owed, @Nullable Position uncountedAfter, boolean isCopy, boolean mayContinue) {
-    public AdoptedKeyState(long began, Position owed, @Nullable Position uncountedAfter, boolean isCopy) {
-        this(began, owed, uncountedAfter, isCopy, false);
-    }
 
     /** True if a fold has passed this state, so that the state can't show whether entries followed {@code archived}. */
     public boolean isOvertakenBy(Position archived) {

@@ -755,11 +755,6 @@ public final class MemoryArchive implements BareAppender {
     public void open() {}
 
     @Override
-    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
-        return read(after, through, eventsMax, bytesMax, null);
-    }
-
-    @Override
     public synchronized ArchivePage read(
             Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         failRead();
@@ -830,11 +825,6 @@ public final class MemoryArchive implements BareAppender {
             }
         }
         return page.end(readable);
-    }
-
-    @Override
-    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
-        return readReverse(before, from, eventsMax, bytesMax, null);
     }
 
     @Override

@@ -182,7 +182,9 @@ class RecordTextTest {
                 4,
                 8,
                 List.of(new StoredLoss(0, old, single, 3, true)),
-                erasure);
+                erasure,
+                false,
+                null);
     }
 
     @Test

@@ -3,7 +3,12 @@ package dev.tidemark.cluster;
 import io.vertx.core.Future;
 
 /** The parts of {@link ShardHost} that most fakes don't need. */
-public interface BareHost extends ShardHost {
+public interface BareHost extends ShardHost, ShardHost.Status {
+    @Override
+    default Status status() {
+        return this;
+    }
+
     @Override
     default boolean isInterim(int shard) {
         return false;

@@ -472,7 +472,7 @@ class KeeperTest {
 
     @Test
     void whatIsInFlightIsBoundedAndTheRestIsRefusedAtOnce() {
-        KeeperLimits limits = new KeeperLimits(10, 1 << 20, 5, 1 << 20, 1 << 20, 60_000, 10_000, 1_000);
+        KeeperLimits limits = new KeeperLimits(10, 1 << 20, 5, 1 << 20, 1 << 20, 60_000, 10_000, 1_000, 0, false);
         KeeperWorld bounded = new KeeperWorld(Map.of(), limits);
         succeeded(bounded.append(1));
         bounded.liveLog.holdReplies(Command.APPEND);

@@ -34,7 +34,8 @@ class MemoryTest {
 
     private static KeeperWorld world(long memoryBytes, Map<Setting, Long> settings) {
         return new KeeperWorld(
-                settings, new KeeperLimits(100_000, 64 << 20, 100, memoryBytes, 1 << 20, IDLE_MS, 10_000, 1_000));
+                settings,
+                new KeeperLimits(100_000, 64 << 20, 100, memoryBytes, 1 << 20, IDLE_MS, 10_000, 1_000, 0, false));
     }
 
     private static Future<Appends.Appended> appendLarge(KeeperWorld world, int number) {

@@ -10,6 +10,7 @@ import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
@@ -817,7 +818,7 @@ public final class World implements BareStream, Workers, EventLoop, Clock, BareS
         public void open() {}
 
         @Override
-        public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
+        public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
             Position end = Position.min(through, watermark);
             return page(
                     end.isAfter(after) ? archived.subMap(after, false, end, true) : new TreeMap<>(),
@@ -828,7 +829,8 @@ public final class World implements BareStream, Workers, EventLoop, Clock, BareS
         }
 
         @Override
-        public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+        public ArchivePage readReverse(
+                Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
             Position end = Position.min(before, watermark.next());
             return page(
                     end.isAfter(from) ? archived.subMap(from, true, end, false).descendingMap() : new TreeMap<>(),

@@ -247,7 +247,7 @@ class StoredLossTest {
             scene.site.run(10_000);
             scene.create(StreamKind.PLAIN);
             Map<StreamKind, List<Gap>> first = gaps(scene);
-            var last = scene.site.owner.shard().finalStop();
+            var last = scene.site.owner.shard().departure();
             scene.site.stop(false);
             assertTrue(last.hasLeftMark());
             scene.emptyRedis();

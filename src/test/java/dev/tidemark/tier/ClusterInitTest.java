@@ -264,7 +264,7 @@ class ClusterInitTest {
         again.claimAfter(again.listNewestClaim());
         assertRefused("has run since", () -> node(target, SHARDS));
         assertEquals(State.COPYING, init().state());
-        assertEquals(List.of(), shard(0).list("owner/"));
+        assertTrue(shard(0).list("owner/").stream().allMatch(object -> FormatMark.isMark(object.name())));
     }
 
     @Test

@@ -152,7 +152,7 @@ class TierRequestsIT {
 
             store.fails = (kind, name) -> false;
             scene.upload();
-            assertEquals(List.of(), store.list("s/"));
+            assertEquals(List.of(), store.list("s/s"));
             assertEquals("", scene.tier.metrics.warning());
         }
     }

@@ -56,7 +56,12 @@ abstract class TierStoreContract extends ObjectStoreContract {
             scene.upload();
             assertEquals("", scene.tier.metrics.warning());
             assertEquals(0, scene.tier.metrics.failures());
-            assertEquals(2 * kept.size(), store.list("s/").size(), "a record and a segment of each stream");
+            assertEquals(
+                    2 * kept.size(),
+                    store.list("s/").stream()
+                            .filter(object -> !FormatMark.isMark(object.name()))
+                            .count(),
+                    "a record and a segment of each stream");
 
             scene.tier.upload.leave(StopMark.of(scene.ends(), "ids"));
             List<Restore.Restored> restored = new ArrayList<>();

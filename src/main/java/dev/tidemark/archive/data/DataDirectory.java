@@ -20,8 +20,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A server's data directory, held by this process alone. Other users of the machine can't look into it. All calls
@@ -48,7 +46,6 @@ public final class DataDirectory implements AutoCloseable {
     /** Beginning of the names of files on their way to the tier. A number and {@code .part} follow. */
     public static final String UPLOAD = "upload-";
 
-    private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String LOCK = "lock";
     private static final String ID = "id";
     private static final String RESERVATION = "reservation";

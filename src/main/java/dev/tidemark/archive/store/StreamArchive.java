@@ -439,18 +439,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
-    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
-        return read(after, through, eventsMax, bytesMax, null);
-    }
-
-    @Override
     public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return page(after, through, read -> read.forward(after, through, eventsMax, bytesMax, sieve));
-    }
-
-    @Override
-    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
-        return readReverse(before, from, eventsMax, bytesMax, null);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.tidemark.event.filter;
 
 import dev.tidemark.event.chunk.ByteScan;
+import dev.tidemark.event.json.JsonScanner;
 
 /**
  * Moves through JSON text that was checked when it was stored. Other bytes give some result, but no exception: no method reads at or after {@code to}, and each
@@ -96,7 +97,7 @@ final class JsonBytes {
                 length = ByteScan.putUtf8(pair ? Character.toCodePoint((char) unit, (char) low) : unit, target, length);
                 at += pair ? 12 : 6;
             } else if (json[at] == '\\' && at + 1 < to && ESCAPES.indexOf(json[at + 1]) >= 0) {
-                target[length++] = escaped(json[at + 1]);
+                target[length++] = JsonScanner.unescaped(json[at + 1]);
                 at += 2;
             } else {
                 target[length++] = json[at++];
@@ -116,16 +117,5 @@ final class JsonBytes {
             unit = digit < 0 ? -1 : unit * 16 + digit;
         }
         return unit;
-    }
-
-    private static byte escaped(byte letter) {
-        return switch (letter) {
-            case 'b' -> '\b';
-            case 'f' -> '\f';
-            case 'n' -> '\n';
-            case 'r' -> '\r';
-            case 't' -> '\t';
-            default -> letter;
-        };
     }
 }

@@ -321,7 +321,8 @@ public final class JsonScanner {
         return length == text.length ? text : Arrays.copyOf(text, length);
     }
 
-    private static byte unescaped(byte escape) {
+    /** The character that a backslash and this letter stand for. */
+    public static byte unescaped(byte escape) {
         return switch (escape) {
             case 'b' -> '\b';
             case 'f' -> '\f';

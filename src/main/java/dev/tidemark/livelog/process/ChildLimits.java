@@ -35,11 +35,6 @@ final class ChildLimits {
                 request("commandlog reset large-request"));
     }
 
-    /** The command that restricts a running Redis to the rights of {@link #BUNDLED_USER}. */
-    static Request restrictCommands() {
-        return request("acl setuser default " + COMMANDS);
-    }
-
     private static Request request(String line) {
         List<String> words = List.of(line.split(" ", -1));
         Request request = Request.cmd(Command.create(words.get(0)));

@@ -89,9 +89,6 @@ final class ChildProcess {
                 configure(last, "maxmemory", Long.toString(settings.maxmemory()));
                 Running found = new Running(left.get(), last, true);
                 emptyLogs(last);
-                if (isShipped(found)) {
-                    restrictCommands(last);
-                }
                 return found;
             }
             // For example, an earlier version of Tidemark may have left a Redis that listens on a port.
@@ -207,23 +204,6 @@ final class ChildProcess {
                         .toList()));
         if (!failure.isEmpty()) {
             LOG.warn("The child Redis may keep parts of payloads in its logs of commands: {}", failure);
-        }
-    }
-
-    /**
-     * Limits the commands of a bundled Redis that an earlier release has started. The configuration file records this step, because Redis allows it only once.
-     */
-    private void restrictCommands(Path socket) throws IOException {
-        Path file = directory.resolve(CONFIGURATION);
-        if (Files.exists(file)
-                && Files.readString(file, StandardCharsets.ISO_8859_1).contains("\nuser default ")) {
-            return;
-        }
-        String failure = sendAll(socket, link -> link.send(ChildLimits.restrictCommands()));
-        if (failure.isEmpty()) {
-            Files.write(file, configuration(socket, true));
-        } else {
-            LOG.warn("The commands of the bundled Redis can't be limited until its next start: {}", failure);
         }
     }
 

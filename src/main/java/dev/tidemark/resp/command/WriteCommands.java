@@ -45,7 +45,7 @@ final class WriteCommands {
     private WriteCommands() {}
 
     static List<Command> of(CommandPorts ports, WritePorts writing, GroupViews views) {
-        ClaimCommands claims = new ClaimCommands(writing, ports.entries(), ports.clock());
+        ClaimCommands claims = new ClaimCommands(writing, ports.clock());
         Function<Reply, Future<Void>> add = reply -> AddCommand.run(reply, ports, writing);
         Function<Reply, Future<Void>> delete = reply -> RemoveCommands.delete(reply, writing.writes());
         Function<Reply, Future<Void>> read = reply -> GroupReadCommand.run(reply, ports, writing);

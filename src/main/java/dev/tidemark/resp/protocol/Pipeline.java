@@ -22,10 +22,6 @@ public record Pipeline(List<Request> requests, int bytes) {
     private static final int ADD_WORDS_MIN = 5;
     private static final int ACK_WORDS_MIN = 4;
 
-    public Pipeline(Request alone) {
-        this(List.of(alone), alone.bytes());
-    }
-
     /**
      * Joins a request with the following ones that have arrived completely. Leaves all other bytes in the buffer.
      *
@@ -33,7 +29,7 @@ public record Pipeline(List<Request> requests, int bytes) {
      */
     static Pipeline take(Request first, ByteBuf in, int requestsMax) {
         if (requestsMax == 1 || !joins(first, first)) {
-            return new Pipeline(first);
+            return new Pipeline(List.of(first), first.bytes());
         }
         List<Request> requests = new ArrayList<>(List.of(first));
         int bytes = first.bytes();

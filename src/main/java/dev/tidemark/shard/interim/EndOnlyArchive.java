@@ -6,6 +6,7 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.StreamCheck;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -97,12 +98,12 @@ record EndOnlyArchive(
     }
 
     @Override
-    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
+    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return page(isRemote(after));
     }
 
     @Override
-    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return held != null && mayHaveAny(before, from)
                 ? held.readReverse(before, from, eventsMax, bytesMax)
                 : page(isRemote(before, from));

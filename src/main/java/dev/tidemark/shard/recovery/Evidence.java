@@ -53,12 +53,6 @@ public record Evidence(
      * @param hasDoubts true if a stripe wasn't opened since an earlier restart of the machine
      */
     public record Acknowledged(boolean isKnown, boolean isExact, Position newest, boolean hasDoubts) {
-        public Acknowledged(boolean isKnown, boolean isExact, Position newest) {
-            this(isKnown, isExact, newest, false);
-        }
-
-        /** The evidence of a new data directory. */
-        public static final Acknowledged NONE = new Acknowledged(false, false, Position.ZERO);
 
         public static Acknowledged in(AcknowledgedFile file) {
             return new Acknowledged(file.isKnown(), file.isExact(), file.newest(), file.hasUncertainSlots());

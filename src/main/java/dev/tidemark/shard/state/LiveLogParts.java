@@ -24,12 +24,10 @@ import org.slf4j.LoggerFactory;
  * A server's live log and its Redis, which is either the server's own child process or external.
  *
  * @param liveLog the open live log, with its prefix claimed
- * @param address the address of Redis
  * @param child the server's own Redis; null if Redis is external
  * @param facts the facts that Redis has reported about itself
  */
-public record LiveLogParts(
-        LiveLog liveLog, RedisAddress address, @Nullable ChildRedis child, RedisFacts facts) {
+public record LiveLogParts(LiveLog liveLog, @Nullable ChildRedis child, RedisFacts facts) {
     private static final Logger LOG = LoggerFactory.getLogger(LiveLogParts.class);
     private static final int ATTEMPTS = 3;
     /** Attempts to connect to the server's own Redis, which is known to be running. */
@@ -101,8 +99,8 @@ public record LiveLogParts(
                                     child.address(),
                                     child.pid(),
                                     found))
-                            .map(facts -> new LiveLogParts(
-                                    liveLog, child.address(), child, child.shipped() ? withWarningOfAge(facts) : facts))
+                            .map(facts ->
+                                    new LiveLogParts(liveLog, child, child.shipped() ? withWarningOfAge(facts) : facts))
                             .recover(failure -> child.stop().transform(ended -> Future.failedFuture(failure)));
                 });
     }
@@ -136,7 +134,7 @@ public record LiveLogParts(
         RedisAddress address = Objects.requireNonNull(options.address());
         return open(vertx, liveLog, options, ATTEMPTS)
                 .onSuccess(facts -> LOG.info("{} is at {}", facts.product(), address))
-                .map(facts -> new LiveLogParts(liveLog, address, null, facts));
+                .map(facts -> new LiveLogParts(liveLog, null, facts));
     }
 
     /** The warning that the bundled Redis runs. */

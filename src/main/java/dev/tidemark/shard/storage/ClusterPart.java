@@ -14,6 +14,7 @@ import dev.tidemark.retention.TierRules;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.Departure;
 import dev.tidemark.shard.interim.EndWriter;
 import dev.tidemark.shard.interim.JournalHolds;
 import dev.tidemark.spread.ArchiveCalls;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * an event counts as durable only once the tier has it. Redis also gets the <i>end</i> of each archive, a short
  * summary, from which an interim owner can serve.
  */
-final class ClusterPart implements Succession {
+final class ClusterPart implements Departure {
     /** Longest wait for Redis to confirm that the voucher is withdrawn. */
     private static final long CONFIRM_MS = 3_000;
 
@@ -190,17 +191,27 @@ final class ClusterPart implements Succession {
                 .leaveMark(dependencies.ids().handOverText(disk.streams().view()));
     }
 
-    /**
-     * The marker of a clean stop will say that the tier has all events, until the next owner's claim replaces it. An
-     * interim owner could accept events before its claim is stored. So this withdraws the voucher, without which there is
-     * no interim owner.
-     */
-    Future<Void> withdrawIfCopied() {
-        return stop.hasCopied() ? VertxContexts.timeout(ends.withdraw(), CONFIRM_MS) : Future.succeededFuture();
+    @Override
+    public Future<?> save(long timeoutMs) {
+        return disk.foldRemaining()
+                .apply(timeoutMs)
+                .andThen(folded -> nameWindows())
+                // The marker of a clean stop will say that the tier has all events, until the next owner's claim
+                // replaces it. An interim owner could accept events before its claim is stored. So withdraw the
+                // voucher, without which there is no interim owner.
+                .compose(folded -> disk.stopsInOrder().get() && stop.hasCopied()
+                        ? VertxContexts.timeout(ends.withdraw(), CONFIRM_MS)
+                        : Future.<Void>succeededFuture())
+                .onFailure(failure -> disk.stopsInOrder().set(false));
+    }
+
+    @Override
+    public boolean hasLeftMark() {
+        return stop.hasLeftMark();
     }
 
     /** Logs the streams whose acceptance windows still hold unfolded events. */
-    void nameWindows() {
+    private void nameWindows() {
         TierStop.name(
                 "only Redis has the events in the acceptance window of",
                 disk.streams().view().stream()

@@ -37,6 +37,7 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.Departure;
 import dev.tidemark.shard.state.OpenedState;
 import dev.tidemark.spread.ArchiveCalls;
 import dev.tidemark.stream.AdoptedKeyState;
@@ -48,6 +49,7 @@ import io.vertx.core.Future;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -102,7 +104,7 @@ public final class DiskStorage implements Storage, TierPart.Host {
     private volatile boolean hasRun;
 
     /** True if {@link #close} may record a clean stop: the start had succeeded, and the last fold has left nothing. */
-    private volatile boolean stopsInOrder;
+    private final AtomicBoolean stopsInOrder = new AtomicBoolean();
 
     /** The storage of a single server, with a tier if its options name one. */
     public static DiskStorage ofServer(Dependencies dependencies) {
@@ -142,7 +144,16 @@ public final class DiskStorage implements Storage, TierPart.Host {
         ChildRedis child = opened.live().child();
         scrubber =
                 child == null ? null : child.newScrubbing(dependencies.options().eraseWithinMs());
-        LocalDisk disk = new LocalDisk(dependencies, young, fold, folders, store, this::streams, this::mayTrim);
+        LocalDisk disk = new LocalDisk(
+                dependencies,
+                young,
+                fold,
+                folders,
+                store,
+                this::streams,
+                this::mayTrim,
+                this::foldRemaining,
+                stopsInOrder);
         tier = dependencies.options().tier() == null ? null : new TierPart(disk, this);
         cluster = owner == null ? null : new ClusterPart(disk, Objects.requireNonNull(tier), owner);
     }
@@ -663,23 +674,8 @@ public final class DiskStorage implements Storage, TierPart.Host {
     }
 
     @Override
-    public Succession succession() {
-        return cluster == null ? new Succession() {} : cluster;
-    }
-
-    @Override
-    public Future<?> save(long timeoutMs) {
-        return cluster == null
-                ? Future.succeededFuture()
-                : foldRemaining(timeoutMs)
-                        .andThen(folded -> cluster.nameWindows())
-                        .compose(folded -> stopsInOrder ? cluster.withdrawIfCopied() : Future.<Void>succeededFuture())
-                        .onFailure(failure -> stopsInOrder = false);
-    }
-
-    @Override
-    public boolean hasLeftMark() {
-        return tier != null && tier.stop.hasLeftMark();
+    public Departure departure() {
+        return cluster == null ? new Departure() {} : cluster;
     }
 
     @Override
@@ -691,14 +687,14 @@ public final class DiskStorage implements Storage, TierPart.Host {
                 .compose(all -> all
                         ? dependencies.ids().isRedisOlder().map(older -> !older).otherwise(false)
                         : Future.succeededFuture(false))
-                .onSuccess(all -> stopsInOrder = all && hasRun);
+                .onSuccess(all -> stopsInOrder.set(all && hasRun));
     }
 
     @Override
     public Future<?> close() {
         Future<?> closed = dependencies.vertx().executeBlocking(Executors.callable(() -> {
             dependencies.opened().archive().end();
-            if (stopsInOrder) {
+            if (stopsInOrder.get()) {
                 dependencies.ids().writeStop(streams().view());
             }
         }));

@@ -19,6 +19,7 @@ import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.Departure;
 import dev.tidemark.shard.TierWait;
 import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.shard.interim.InterimLimits;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If Redis loses events meanwhile, this owner can't upload them. The stripe's fence in Redis then has the form that
  * shows the loss to the next owner.
  */
-public final class InterimStorage implements Storage, Succession {
+public final class InterimStorage implements Storage, Departure {
     /** Longest wait for Redis in a hand-over. Clients wait meanwhile. */
     private static final long HAND_OVER_MS = 1_000;
 
@@ -200,7 +201,7 @@ public final class InterimStorage implements Storage, Succession {
     }
 
     @Override
-    public Succession succession() {
+    public Departure departure() {
         return this;
     }
 

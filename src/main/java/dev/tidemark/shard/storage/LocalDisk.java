@@ -5,7 +5,10 @@ import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.fold.StreamStore;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -15,6 +18,7 @@ import java.util.function.Supplier;
  * @param store those of all streams, whether in folders or in the shared queue
  * @param directory has the streams once the shard has started
  * @param mayTrim reports to fold and retention that more of a stream may be trimmed
+ * @param stopsInOrder set by {@code foldRemaining} if the stop may be recorded as clean
  */
 record LocalDisk(
         Storage.Dependencies dependencies,
@@ -23,7 +27,9 @@ record LocalDisk(
         ArchiveStreamStore folders,
         StreamStore store,
         Supplier<StreamDirectory> directory,
-        Consumer<LiveStream> mayTrim) {
+        Consumer<LiveStream> mayTrim,
+        LongFunction<Future<?>> foldRemaining,
+        AtomicBoolean stopsInOrder) {
     StreamDirectory streams() {
         return directory.get();
     }

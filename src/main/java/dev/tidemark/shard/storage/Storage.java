@@ -25,8 +25,8 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.Departure;
 import dev.tidemark.shard.DiskWatch;
-import dev.tidemark.shard.FinalStop;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardIds;
 import dev.tidemark.shard.ShardOptions;
@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * An <i>end</i> is a summary of a stream's archive. The default methods suit a storage that has no tier. Start and stop
  * run on the shard's context, the rest on any thread.
  */
-public interface Storage extends FinalStop {
+public interface Storage {
     /** Longest wait of a start for its first listing of the tier. */
     long FIRST_UPLOAD_WAIT_MS = 5_000;
 
@@ -203,7 +203,7 @@ public interface Storage extends FinalStop {
 
     // ---- a stop after which another owner continues
 
-    Succession succession();
+    Departure departure();
 
     void endFolds();
 

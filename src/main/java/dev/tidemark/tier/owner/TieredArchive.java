@@ -326,11 +326,6 @@ final class TieredArchive implements ArchiveReader {
     }
 
     @Override
-    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
-        return read(after, through, eventsMax, bytesMax, null);
-    }
-
-    @Override
     public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return read(begin -> forward(begin, after, through, eventsMax, bytesMax, sieve));
     }
@@ -355,11 +350,6 @@ final class TieredArchive implements ArchiveReader {
         return page.events().count() == 0 && page.gaps().isEmpty()
                 ? local.read(begin, through, eventsMax, bytesMax, sieve)
                 : new ArchivePage(page.events(), page.gaps(), true);
-    }
-
-    @Override
-    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
-        return readReverse(before, from, eventsMax, bytesMax, null);
     }
 
     @Override

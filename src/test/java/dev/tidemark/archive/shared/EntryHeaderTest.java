@@ -102,7 +102,9 @@ class EntryHeaderTest {
                                         random.nextInt(99),
                                         new Position(100, 0),
                                         7)
-                                .with(new Position(100, random.nextInt(99)), random.nextInt(99)));
+                                .with(new Position(100, random.nextInt(99)), random.nextInt(99)),
+                false,
+                null);
     }
 
     @Test

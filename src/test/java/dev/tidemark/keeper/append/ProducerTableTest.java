@@ -32,7 +32,8 @@ import org.junit.jupiter.api.Test;
 /** Every rule about producers and idempotency keys, without a keeper. */
 class ProducerTableTest {
     private static final int KEYS_MAX = 3;
-    private static final KeeperLimits LIMITS = new KeeperLimits(100, 1_000, 6, 1_000, 1_000, 60_000, 1_000, 1_000);
+    private static final KeeperLimits LIMITS =
+            new KeeperLimits(100, 1_000, 6, 1_000, 1_000, 60_000, 1_000, 1_000, 0, false);
 
     private final ProducerTable table = new ProducerTable(new ProducerHistory(100, KEYS_MAX), LIMITS);
     private long nowMs = 1_764_440_000_000L;
@@ -396,7 +397,7 @@ class ProducerTableTest {
 
     @Test
     void theHistoryIsWaitedForAsLongAsAStripeIs() {
-        KeeperLimits limits = new KeeperLimits(100, 1_000, 6, 1_000, 1_000, 60_000, 5_000, 1_000);
+        KeeperLimits limits = new KeeperLimits(100, 1_000, 6, 1_000, 1_000, 60_000, 5_000, 1_000, 0, false);
         ProducerTable cold = new ProducerTable(new ProducerHistory(10, 10), limits);
         Try waits = tried(producer(0, 0), "0");
         assertFalse(cold.admit(waits.append, nowMs));

@@ -39,8 +39,8 @@ class RecoveredStateTest {
             "replicated", new Reserved(Reservation.running(HIGH_MS, ReservationFile.REPLICATED), HIGH_MS, true));
 
     private static final Map<String, Acknowledged> ACKNOWLEDGEMENTS = Map.of(
-            "exact", new Acknowledged(true, true, LAST),
-            "rebooted", new Acknowledged(true, false, LAST),
+            "exact", new Acknowledged(true, true, LAST, false),
+            "rebooted", new Acknowledged(true, false, LAST, false),
             "in doubt", new Acknowledged(true, true, LAST, true),
             "none", Acknowledged.NONE);
 

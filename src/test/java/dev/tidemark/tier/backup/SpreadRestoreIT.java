@@ -25,6 +25,7 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.Producer;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
@@ -215,7 +216,7 @@ class SpreadRestoreIT {
         assertEquals(List.of(), restored.get(0).damage());
         assertEquals(List.of(), check().damage());
         assertEquals(archive.events(), check().events());
-        assertEquals(2, FormatMark.of(store()));
+        assertEquals(StoredFormat.newest(), FormatMark.of(store()));
     }
 
     private void fillAll() {

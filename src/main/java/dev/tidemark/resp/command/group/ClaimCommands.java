@@ -8,7 +8,6 @@ import dev.tidemark.group.Claimed;
 import dev.tidemark.group.GroupLimits;
 import dev.tidemark.group.Groups;
 import dev.tidemark.resp.command.Commands;
-import dev.tidemark.resp.command.Entries;
 import dev.tidemark.resp.command.EntryId;
 import dev.tidemark.resp.command.WritePorts;
 import dev.tidemark.resp.connection.Reply;
@@ -31,12 +30,10 @@ public final class ClaimCommands {
     private static final long AUTO_COUNT_MAX = Long.MAX_VALUE / 16;
 
     private final Groups groups;
-    private final Entries entries;
     private final long bytesMax;
     private final Clock clock;
 
-    public ClaimCommands(WritePorts writing, Entries entries, Clock clock) {
-        this.entries = entries;
+    public ClaimCommands(WritePorts writing, Clock clock) {
         groups = writing.groups();
         bytesMax = writing.limits().pageBytesMax();
         this.clock = clock;

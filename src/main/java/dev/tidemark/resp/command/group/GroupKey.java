@@ -8,7 +8,6 @@ import dev.tidemark.group.Claim;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Take;
-import dev.tidemark.resp.command.Entries;
 import dev.tidemark.resp.command.EventFields;
 import dev.tidemark.resp.command.GapErrors;
 import dev.tidemark.resp.command.ReadOptions;
@@ -65,7 +64,7 @@ final class GroupKey {
      * @param claimMs see {@link ReadOptions#claimMs}
      * @param reportsGaps false to pass gaps silently, as Redis does
      */
-    record Reader(String consumer, int max, Take.Mode mode, long claimMs, Entries entries, boolean reportsGaps) {}
+    record Reader(String consumer, int max, Take.Mode mode, long claimMs, boolean reportsGaps) {}
 
     GroupKey(byte[] name, NamedGroup group, Groups groups, Reader reader, @Nullable Position after) {
         this.name = name;

@@ -88,7 +88,6 @@ public final class GroupReadCommand {
                 (int) Math.min(options.count() == 0 ? COUNT_DEFAULT : options.count(), GroupLimits.EVENTS_MAX),
                 options.noAck() ? Take.Mode.NO_ACK : Take.Mode.PLAIN,
                 options.claimMs(),
-                ports.entries(),
                 ports.options().onGap() != CommandOptions.OnGap.CONTINUE);
         ErrorReply wrong = null;
         for (int i = 0; wrong == null && i < options.keys().size(); i++) {
