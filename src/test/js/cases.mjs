@@ -89,8 +89,8 @@ export async function onlyRetryablePartsAreSentAgain({ appendMany }, stream, { d
   try {
     const failure = await failureOf(appendMany([...'abcd'].map(name => ({ stream: name, data: 1 })), direct));
     same(failure.failed.map(part => [part.stream, part.stored]), [['b', 'no'], ['c', 'unknown']]);
-    const older = await failureOf(appendMany([{ stream: 'e', data: 1 }], direct));
-    same([older.stored, older.message.includes('upgrade the server')], ['no', true]);
+    const absent = await failureOf(appendMany([{ stream: 'e', data: 1 }], direct));
+    same([absent.stored, absent.failed.map(part => part.stream)], ['no', ['e']]);
   } finally {
     globalThis.fetch = fetch;
   }
@@ -1008,7 +1008,7 @@ export async function withoutTheSharedRouteOneConnectionStaysFree({ append, appe
     await append(stream, 1, direct);
     all.forEach(one => one.subscription.close());
     same([all[19].seen, problems.filter(Boolean).map(problem => problem.detail.includes('255'))], [['open', 'live'], [true, true]]);
-    same((await watch(followMany(direct).add, stream, () => {}).reaches('ended')).detail.includes('upgrade the server'), true);
+    same((await watch(followMany(direct).add, stream, () => {}).reaches('ended')).detail.includes('/v1/subscribe'), true);
   }).finally(() => { globalThis.WebSocket = Real; });
 }
 

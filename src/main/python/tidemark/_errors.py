@@ -119,10 +119,3 @@ def no_acknowledgement() -> TidemarkError:
 def is_absent_stream(error: NotFound) -> bool:
     """False for the 404 of a wrong URL."""
     return str(error).startswith("there is no stream")
-
-
-def with_advice(error: TidemarkError, route: str) -> TidemarkError:
-    """Explains the 404 of a route that a proxy may lack."""
-    if error.status == 404 and not error.retryable:
-        error.args = (f"the server or a proxy lacks the route {route}; upgrade the server, or check the URL",)
-    return error

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, TypedDict
 
 from ._callbacks import ran
 from ._connection import Backoff, Connection, Messages
-from ._errors import TidemarkError, error_of, with_advice
+from ._errors import TidemarkError, error_of
 from ._iterators import Resumable
 from ._loops import Loops
 from ._reader import OnFinish, OnGap, View, _lacks_one, _Place, deliver
@@ -166,7 +166,7 @@ class _Followers:
                 continue
             except TidemarkError as error:
                 with suppress(Stopped):
-                    await backoff.pause(with_advice(error, PATH), until_closed)
+                    await backoff.pause(error, until_closed)
 
     def _next_request(self) -> Json | None:
         now_s = time.monotonic()

@@ -16,7 +16,6 @@ from ._wire import BYTES, ENVELOPES, Json, check_options, encode_parts, listed, 
 
 WAITING_BYTES_MAX = 256 << 20
 FAILED_SHOWN_MAX = 5
-NO_ROUTE = "append_many needs a server that has POST /v1/events, so upgrade the server or check the URL"
 
 Events = Mapping[str, Iterable[object]]
 
@@ -71,8 +70,6 @@ class Parts:
 
     def fail(self, error: TidemarkError) -> None:
         """Takes the failure of a whole request."""
-        if error.status == 404 and not error.retryable:
-            error.args = (f"{error}; {NO_ROUTE}",)
         if event := self._event_at(error.problem.get("line")):
             error.args = (f"{error}; that line is {event}",)
         for stream in list(self.open):

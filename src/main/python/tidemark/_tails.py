@@ -7,7 +7,7 @@ from functools import partial
 from typing import TypedDict
 
 from ._connection import Backoff, Connection
-from ._errors import TidemarkError, Unavailable, error_of, with_advice
+from ._errors import TidemarkError, Unavailable, error_of
 from ._reader import View
 from ._runtime import Watch
 from ._values import StreamTail
@@ -61,11 +61,7 @@ class Tails:
         cursors = {name: self._cursors[name] for name in names if name in self._cursors}
         method, body = ("POST", {"streams": names, "cursors": cursors}) if names else ("GET", None)
         prefix = None if names else self._prefix or None
-        try:
-            page = await connection.call(method, "/v1/tails", body, prefix=prefix, n=n, view=self._view, after=after)
-        except TidemarkError as error:
-            with_advice(error, "/v1/tails")
-            raise
+        page = await connection.call(method, "/v1/tails", body, prefix=prefix, n=n, view=self._view, after=after)
         if page.get("missing_shards"):
             raise Unavailable(f"the tails lack the streams of the shards {page['missing_shards']}")
         return page

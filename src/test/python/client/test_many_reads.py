@@ -38,10 +38,10 @@ def test_close_ends_a_wait(url, stream):
     assert asyncio.run(follow()) == []
 
 
-def test_an_older_server_is_named(relay):
+def test_a_missing_route_ends_the_call(relay):
     relay.rule = lambda request: request.send_error(404)
     with tidemark.Client(relay.url) as client, client.follow_many() as many:
         many.add("a")
         for call in (many, client.tails(prefix="")):
-            with pytest.raises(tidemark.TidemarkError, match="upgrade the server"):
+            with pytest.raises(tidemark.TidemarkError, match="404"):
                 next(call)

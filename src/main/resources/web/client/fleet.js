@@ -4,7 +4,7 @@ import { FOLLOW_OPTIONS, followIn } from './follow.js';
 import { parsePage } from './messages.js';
 import { TIMES } from './network.js';
 import { nameOf, optionsOf } from './options.js';
-import { errorOf, needsUpgrade, unusable } from './problems.js';
+import { errorOf, unusable } from './problems.js';
 import { askForText, streamsAddress } from './requests.js';
 import { reading, retrying } from './retries.js';
 import { STREAMS_MAX } from './shared.js';
@@ -62,9 +62,7 @@ export async function* tails(which, n, given) {
   const pageOf = async (names, after, silenceMs) => {
     const address = streamsAddress(url, '/../tails', { n, view, after, prefix: names ? undefined : prefix || undefined });
     const body = names && { streams: names, cursors: Object.fromEntries(names.map(name => [name, cursors.get(name) ?? undefined])) };
-    const text = await askForText(address, options, { method: body && 'POST', body, waitMs: TAILS_MS, silenceMs, signal }).catch(failure => {
-      throw failure?.status === 404 && !failure.retryable ? needsUpgrade('/v1/tails') : failure;
-    });
+    const text = await askForText(address, options, { method: body && 'POST', body, waitMs: TAILS_MS, silenceMs, signal });
     const page = parsePage(text, 'streams', entry => ({ events: [], complete: false, ...parsePage(entry) }));
     if (!page.missing_shards) return page;
     throw errorOf('unavailable', `the tails lack the streams of unreachable shards: ${page.missing_shards}`, { retryable: true });

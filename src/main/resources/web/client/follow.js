@@ -4,7 +4,7 @@ import { Crowd } from './crowds.js';
 import { parse } from './messages.js';
 import { isTidemarks } from './network.js';
 import { checkTimeLimit, nameOf, optionsOf } from './options.js';
-import { endOf, FINISHED, isAbsence, needsUpgrade, problemOf, tell } from './problems.js';
+import { endOf, errorOf, FINISHED, isAbsence, problemOf, tell } from './problems.js';
 import { addressOf } from './requests.js';
 import { LOOK_MS, pauseMs } from './retries.js';
 import { SilenceWatch, whenOnline } from './silence.js';
@@ -239,7 +239,9 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
     };
 
     const connectAlone = () => {
-      const obstacle = lacksRoute(bySocket) ? needsUpgrade('/v1/subscribe') : !bySocket && !transport && noSpareConnection(address);
+      const obstacle = lacksRoute(bySocket)
+        ? errorOf('not_found', "the route /v1/subscribe isn't there; check the option 'url' and the proxy", { status: 404 })
+        : !bySocket && !transport && noSpareConnection(address);
       if (obstacle) {
         const timer = setTimeout(lost, 0, obstacle);
         return () => clearTimeout(timer);

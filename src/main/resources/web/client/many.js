@@ -128,9 +128,6 @@ async function tryParts(address, parts, post) {
     response = failure;
   }
   const hasOutcomes = response.streams?.length === parts.length;
-  if (!hasOutcomes && response.status === 404 && !response.retryable) {
-    response.message += "; appendMany needs a server that has POST /v1/events, so upgrade the server or check the option 'url'";
-  }
   const refused = response.line && parts.flatMap(({ stream, lines }) => lines.map((_, at) => `at index ${at} for '${stream}'`))[response.line - 1];
   if (refused) response.message += `; that line is the event ${refused}`;
   parts.forEach((part, at) => {

@@ -32,11 +32,6 @@ export function endOf(stream) {
   return problemOf('finished', `stream '${stream}' is finished`);
 }
 
-/** @param {string} route */
-export function needsUpgrade(route) {
-  return errorOf('not_found', `the server or a proxy lacks the route ${route}; upgrade the server, or check the option 'url'`, { status: 404 });
-}
-
 /**
  * @param {Api.Problem | undefined} problem
  * @returns {boolean} true if the stream doesn't exist, or the token may not read it

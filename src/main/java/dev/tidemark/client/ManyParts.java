@@ -111,11 +111,7 @@ final class ManyParts {
                         () -> recordOutcomes(open, JsonFields.elements(outcomes.getBytes(StandardCharsets.UTF_8))));
                 throw e;
             }
-            TidemarkException all = e.status() == 404
-                    ? e.in(
-                            Doubt.of(e),
-                            "; appendMany needs a server that has POST /v1/events, so upgrade the server or check the URL")
-                    : withEvent(e, open);
+            TidemarkException all = withEvent(e, open);
             open.forEach(part -> part.failed(all));
             throw all;
         }

@@ -191,7 +191,7 @@ public final class Subscriptions implements AutoCloseable {
                 List.copyOf(listening.values()).forEach(member -> pause(member, why, waitMs, untilNs));
             }
         } catch (TidemarkException refused) {
-            List.copyOf(listening.values()).forEach(member -> end(member, refused.ofNewRoute("/v1/subscribe")));
+            List.copyOf(listening.values()).forEach(member -> end(member, refused));
         } finally {
             over.complete(null);
         }

@@ -68,12 +68,7 @@ final class TailPages {
     }
 
     private JsonFields page(HttpRequest.Builder request, Duration within) {
-        JsonFields page;
-        try {
-            page = JsonFields.of(http.call(request, within).body());
-        } catch (TidemarkException e) {
-            throw e.ofNewRoute("/v1/tails");
-        }
+        JsonFields page = JsonFields.of(http.call(request, within).body());
         if (!page.has("streams")) {
             throw new JsonFields.Malformed("it has no 'streams'");
         }

@@ -208,13 +208,6 @@ public final class TidemarkException extends RuntimeException {
         return copy;
     }
 
-    /** Explains the 404 of a route that a proxy may lack. */
-    TidemarkException ofNewRoute(String route) {
-        return status == 404
-                ? with(null, "; the server or a proxy lacks " + route + ", so upgrade the server or check the URL")
-                : this;
-    }
-
     /** Returns a copy of this failure for a whole call of {@code appendMany}, with each stream's outcome. */
     TidemarkException ofStreams(Map<String, TidemarkException> failed, Map<String, Appended> appended) {
         String names = failed.entrySet().stream()

@@ -4,7 +4,6 @@ import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Cursor;
-import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -16,7 +15,6 @@ import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.StreamInfo;
-import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.Quiet;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -27,7 +25,6 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.TailAnswer;
-import dev.tidemark.read.Unread;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.relay.Relays;
@@ -43,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,14 +49,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An HTTP request for one stream is forwarded to the owner's node before it gets here. So the shard is usually on
  * this node. If it has just left, a write fails as unavailable, and most reads call the new owner. Other requests
- * aren't forwarded, so their methods always use {@link #anywhere}.
+ * aren't forwarded, such as those of Redis clients and those for many streams, so their methods always call the owner.
  */
-public final class NodeStreams implements Ingest, Reads, FoldRequests {
+public final class NodeStreams extends RemoteReads implements Ingest, FoldRequests {
     private final Map<Integer, Backend> served;
     private final int shards;
-
-    /** Reads that call a stream's owner, on whichever node that is. They follow a shard that moves. */
-    private final Reads anywhere;
 
     private final Relays relays;
 
@@ -67,10 +62,10 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
 
     /** @param served a live view of the shards that this node serves */
     public NodeStreams(Map<Integer, Backend> served, Shards shards, Relays relays) {
+        super(shards);
         this.relays = relays;
         this.served = served;
         this.shards = shards.count();
-        anywhere = new RemoteReads(shards);
     }
 
     /** The groups of the shards that are here. */
@@ -98,10 +93,10 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
         return backend;
     }
 
-    /** Returns the reads of the stream's shard if that is on this node, and otherwise reads that call its owner. */
-    private Reads reads(StreamName name) {
+    /** Reads in the stream's shard if that is on this node, and otherwise at its owner. */
+    private <T> T read(StreamName name, Function<Reads, T> here, Supplier<T> atOwner) {
         Backend backend = served.get(ShardMap.shardOf(name, shards));
-        return backend == null ? anywhere : backend.reads().asStored();
+        return backend == null ? atOwner.get() : here.apply(backend.reads().asStored());
     }
 
     private <T> Future<T> call(StreamName name, Function<Backend, Future<T>> call) {
@@ -184,55 +179,18 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
 
     @Override
     public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
-        return reads(name).tail(name, n, view, bytesMax);
-    }
-
-    /**
-     * Always uses calls that follow a moving shard, because a request for many streams isn't forwarded to the owner.
-     */
-    @Override
-    public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
-        return anywhere.peek(name, n, view, bytesMax);
+        return read(name, here -> here.tail(name, n, view, bytesMax), () -> super.tail(name, n, view, bytesMax));
     }
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
-        return reads(name).scan(name, request);
-    }
-
-    /**
-     * Always uses calls that follow a moving shard, because Redis clients read this way, and their requests aren't
-     * forwarded.
-     */
-    @Override
-    public Future<Scan> scan(StreamName name, PositionRange range) {
-        return anywhere.scan(name, range);
-    }
-
-    @Override
-    public Future<List<Gap>> losses(StreamName name, Position after, Position through) {
-        return anywhere.losses(name, after, through);
-    }
-
-    @Override
-    public Future<Long> length(StreamName name) {
-        return anywhere.length(name);
-    }
-
-    @Override
-    public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
-        return anywhere.unread(name, after, through, view);
+        return read(name, here -> here.scan(name, request), () -> super.scan(name, request));
     }
 
     @Override
     public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
         waits.incrementAndGet();
-        return anywhere.await(name, after, waitMs, follower).andThen(ended -> waits.decrementAndGet());
-    }
-
-    @Override
-    public void release(StreamName name, long follower) {
-        anywhere.release(name, follower);
+        return super.await(name, after, waitMs, follower).andThen(ended -> waits.decrementAndGet());
     }
 
     /**
@@ -245,22 +203,24 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
 
     @Override
     public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
-        return shards > 1 ? null : reads(name).collected(name, waitMs);
+        return shards > 1
+                ? null
+                : read(name, here -> here.collected(name, waitMs), () -> super.collected(name, waitMs));
     }
 
     @Override
     public Future<Event> event(StreamName name, String id) {
-        return reads(name).event(name, id);
+        return read(name, here -> here.event(name, id), () -> super.event(name, id));
     }
 
     @Override
     public Future<Seam> seam(StreamName name) {
-        return reads(name).seam(name);
+        return read(name, here -> here.seam(name), () -> super.seam(name));
     }
 
     @Override
     public Future<StreamAudit> audit(StreamName name) {
-        return reads(name).audit(name);
+        return read(name, here -> here.audit(name), () -> super.audit(name));
     }
 
     @Override

@@ -3,8 +3,8 @@ package dev.tidemark.cluster;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.remote.Dialer;
+import dev.tidemark.remote.Peers;
 import dev.tidemark.remote.ReleaseProbe;
-import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The lines of 0.6.0 and 0.7.0 look the same, so such a node is asked with a {@link ReleaseProbe}. One Vert.x context.
  */
-public final class OlderNodes implements ShardLocations {
+public final class OlderNodes implements Peers {
     private static final long POLL_MS = 50;
 
     /** Longest wait for a node that writes heartbeats, but doesn't respond. */
@@ -33,7 +33,7 @@ public final class OlderNodes implements ShardLocations {
     private final String me;
     private final Clock clock;
     private final NodeLiveness liveness;
-    private final Function<ShardLocations, Dialer> dialers;
+    private final Function<Peers, Dialer> dialers;
     private final Promise<Void> result = Promise.promise();
 
     /** The last probe of each node, by its id. */
@@ -42,8 +42,7 @@ public final class OlderNodes implements ShardLocations {
     private @Nullable Future<Dialer> dialer;
 
     /** @param dialers called on a worker, and only if a node must be asked */
-    public OlderNodes(
-            Vertx vertx, ClusterTable table, Node.Options me, Function<ShardLocations, Dialer> dialers, Clock clock) {
+    public OlderNodes(Vertx vertx, ClusterTable table, Node.Options me, Function<Peers, Dialer> dialers, Clock clock) {
         this.vertx = vertx;
         this.table = table;
         this.me = me.id();
@@ -131,22 +130,4 @@ public final class OlderNodes implements ShardLocations {
     public boolean isDead(String url) {
         return result.future().isComplete();
     }
-
-    @Override
-    public int shards() {
-        return 0;
-    }
-
-    @Override
-    public @Nullable String url(int shard) {
-        return null;
-    }
-
-    @Override
-    public boolean isHere(int shard) {
-        return false;
-    }
-
-    @Override
-    public void outdated() {}
 }

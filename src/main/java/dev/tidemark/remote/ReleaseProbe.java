@@ -23,12 +23,11 @@ public final class ReleaseProbe {
     private ReleaseProbe() {}
 
     /** Fails if the node can't be reached. The link lives on the caller's context. */
-    public static Future<Boolean> isRecent(
-            Vertx vertx, String url, Dialer dialer, ShardLocations locations, Clock clock) {
+    public static Future<Boolean> isRecent(Vertx vertx, String url, Dialer dialer, Peers peers, Clock clock) {
         Operation release =
                 Objects.requireNonNull(new Operations(List.of(ShardReads.class)).named("ShardReads.release"));
         Object[] arguments = {new StreamName("none"), FollowerClaims.NOBODY};
-        OutgoingLink link = new OutgoingLink(vertx.getOrCreateContext(), url, locations, new LinkMetrics(), clock);
+        OutgoingLink link = new OutgoingLink(vertx.getOrCreateContext(), url, peers, new LinkMetrics(), clock);
         link.dial(dialer);
         return link.call(Frames.call(NO_SHARD, release, arguments))
                 .map(Frames::isNotHere)

@@ -4,7 +4,6 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.Quiet;
@@ -12,27 +11,22 @@ import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
-import dev.tidemark.read.StreamCopy;
-import dev.tidemark.read.SubscribeRequest;
-import dev.tidemark.read.Subscriber;
-import dev.tidemark.read.Subscription;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
-import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads ordinary streams wherever their shards are, also while these move. Checks, copies and subscriptions are refused. Any event loop. */
-public final class RemoteReads implements Reads {
+/** Reads ordinary streams wherever their shards are, also while these move. A subclass adds checks, copies and subscriptions. Any event loop. */
+public abstract class RemoteReads implements Reads {
     /** Most bytes of JSON of a tail, so that it fits into a frame with its payloads. A longer one isn't complete. */
     private static final long TAIL_BYTES_MAX = 64 << 20;
 
     private final Shards shards;
 
-    public RemoteReads(Shards shards) {
+    protected RemoteReads(Shards shards) {
         this.shards = shards;
     }
 
@@ -108,27 +102,5 @@ public final class RemoteReads implements Reads {
     @Override
     public Future<StreamAudit> audit(StreamName name) {
         return of(name).audit(name);
-    }
-
-    @Override
-    public Future<Verification> verify(StreamName name) {
-        return Future.failedFuture(onlyAtOwner(name));
-    }
-
-    @Override
-    public Future<StreamCopy> copy(StreamName name, Position after) {
-        return Future.failedFuture(onlyAtOwner(name));
-    }
-
-    /** @throws Problem always, because other nodes follow a stream through a relay */
-    @Override
-    public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
-        throw onlyAtOwner(name);
-    }
-
-    private Problem onlyAtOwner(StreamName name) {
-        return Problem.unavailable(
-                Problem.Stored.NO,
-                "shard " + Shards.home(name, shards.count()) + " has just left this node; nothing was stored");
     }
 }

@@ -29,8 +29,8 @@ import dev.tidemark.relay.ShardUpstream;
 import dev.tidemark.relay.Upstream;
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkedShards;
+import dev.tidemark.remote.Peers;
 import dev.tidemark.remote.RemoteNames;
-import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.CallerContext;
@@ -85,7 +85,7 @@ public final class ClusterNode {
     /** The ports on which clients and other nodes reach this one, and the things that belong to those. */
     public interface Listeners {
         /** Opens links to the listeners of other nodes. Blocking I/O. */
-        Dialer dialer(ShardLocations locations);
+        Dialer dialer(Peers peers);
 
         /** Adds the metrics of the process. Blocking I/O. */
         void measure(Scrape out);
@@ -233,7 +233,7 @@ public final class ClusterNode {
         Writes writes = new ClusterWrites(calls, spreads);
         ManyAppends many = new ManyAppends(
                 writes::storePart, configuration.limits(), Shard.parsers(vertx, machine.cores()), callers, clock);
-        Groups groups = new RoutedGroups(name -> calls.at(Shards.home(name, calls.count()), Groups.class));
+        Groups groups = RoutedGroups.of(name -> calls.at(Shards.home(name, calls.count()), Groups.class));
         Consumer<Scrape> process = listeners::measure;
         Health health = new NodeHealth(
                 shards.served(),

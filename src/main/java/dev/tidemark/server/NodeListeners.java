@@ -8,7 +8,7 @@ import dev.tidemark.http.forward.LinkDialer;
 import dev.tidemark.http.forward.NodeTrust;
 import dev.tidemark.http.forward.RequestForwarder;
 import dev.tidemark.remote.Dialer;
-import dev.tidemark.remote.ShardLocations;
+import dev.tidemark.remote.Peers;
 import dev.tidemark.resp.ClusterKeyspace;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.command.Keyspace;
@@ -61,8 +61,8 @@ final class NodeListeners implements ClusterNode.Listeners {
     }
 
     @Override
-    public Dialer dialer(ShardLocations locations) {
-        return new LinkDialer(vertx, locations, configuration.get(ConfigurationKey.CLUSTER_SECRET), trust);
+    public Dialer dialer(Peers peers) {
+        return new LinkDialer(vertx, peers, configuration.get(ConfigurationKey.CLUSTER_SECRET), trust);
     }
 
     @Override

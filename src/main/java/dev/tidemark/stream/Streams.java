@@ -34,9 +34,8 @@ public interface Streams extends StreamEdits {
      * @param waitMs longest wait. There is none if the lag is greater
      * @return null unless the stream is known to be a collection
      */
-    default @Nullable Future<Collected> collected(StreamName name, long waitMs) {
-        return null;
-    }
+    @Nullable
+    Future<Collected> collected(StreamName name, long waitMs);
 
     /** The names of the collections that copy a stream. */
     List<String> collectionsOf(LiveStream source);
@@ -80,14 +79,10 @@ public interface Streams extends StreamEdits {
     Future<Created> adopt(StreamName name, Adoption adoption, Map<Setting, ?> changes);
 
     /** The origin and the progress of an adopted stream, by the field names of the API; empty for other streams. */
-    default Map<String, Object> adopted(LiveStream stream) {
-        return Map.of();
-    }
+    Map<String, Object> adopted(LiveStream stream);
 
     /** Like {@link #adopted}, but also has the fields that need a query to the source's Redis. */
-    default Future<Map<String, Object>> queryAdopted(LiveStream stream) {
-        return Future.succeededFuture(adopted(stream));
-    }
+    Future<Map<String, Object>> queryAdopted(LiveStream stream);
 
     /** The stream of that name. Creates one with default settings if there is none and {@code streams.auto_create} allows that. */
     Future<LiveStream> findOrCreate(StreamName name);
@@ -133,17 +128,14 @@ public interface Streams extends StreamEdits {
     Future<Void> release(LiveStream stream, Position entry);
 
     /** Remembers the cursor of a reader that has all events of a stream that has just been deleted. */
-    default void keepEndOfDeleted(StreamName name, Cursor end) {}
+    void keepEndOfDeleted(StreamName name, Cursor end);
 
     /** That cursor, for the last deleted stream of a name; null if it isn't known. */
-    default @Nullable Cursor endOfDeleted(StreamName name) {
-        return null;
-    }
+    @Nullable
+    Cursor endOfDeleted(StreamName name);
 
     /** The last position that a deleted stream of the same name may have had; {@link Position#ZERO} if none is known. */
-    default Position replacedThrough(LiveStream stream) {
-        return Position.ZERO;
-    }
+    Position replacedThrough(LiveStream stream);
 
     /**
      * The result of {@link #put}.

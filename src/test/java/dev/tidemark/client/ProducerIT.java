@@ -383,9 +383,10 @@ class ProducerIT {
     void aRequestForManyStreamsThatFailsAsAWholeNamesThemAll() {
         TidemarkClient client = TidemarkClient.builder(server.url()).build(time);
         answers(problem(404, "\"retryable\":false"), STORED);
-        TidemarkException older = assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a", "b")));
-        assertTrue(older.getMessage().contains("upgrade the server"), older::getMessage);
-        assertEquals(TidemarkException.Stored.NO, older.stored());
+        TidemarkException absent =
+                assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a", "b")));
+        assertEquals(404, absent.status());
+        assertEquals(TidemarkException.Stored.NO, absent.stored());
         TidemarkException other = assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a")));
         assertEquals(TidemarkException.NOT_UNDERSTOOD, other.type());
 

@@ -12,6 +12,11 @@ import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
+import dev.tidemark.read.StreamCopy;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.read.World;
 import io.vertx.core.Future;
@@ -51,7 +56,22 @@ class RemoteReadsTest {
             public <T> T at(int shard, Class<T> calls) {
                 return calls.cast(local);
             }
-        });
+        }) {
+            @Override
+            public Future<Verification> verify(StreamName name) {
+                throw new UnsupportedOperationException();
+            }
+
+            @Override
+            public Future<StreamCopy> copy(StreamName name, Position after) {
+                throw new UnsupportedOperationException();
+            }
+
+            @Override
+            public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
+                throw new UnsupportedOperationException();
+            }
+        };
     }
 
     private <T> T result(Future<T> read) {

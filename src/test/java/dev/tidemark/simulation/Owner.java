@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.remote.Dialer;
-import dev.tidemark.remote.ShardLocations;
+import dev.tidemark.remote.Peers;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.server.BareListeners;
 import dev.tidemark.server.ClusterNode;
@@ -216,7 +216,7 @@ abstract class Owner {
         }
 
         @Override
-        public Dialer dialer(ShardLocations places) {
+        public Dialer dialer(Peers places) {
             return to -> world.links.dial(machine, to).onFailure(refused -> places.refused(to));
         }
 

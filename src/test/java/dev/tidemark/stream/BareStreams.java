@@ -1,6 +1,7 @@
 package dev.tidemark.stream;
 
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -103,5 +104,33 @@ public interface BareStreams extends Streams {
     @Override
     default Future<Long> expiresInMs(StreamName name) {
         return find(name) == null ? Future.failedFuture(Problem.noStream(name)) : Future.succeededFuture(Units.NONE);
+    }
+
+    @Override
+    default @Nullable Future<Collected> collected(StreamName name, long waitMs) {
+        return null;
+    }
+
+    @Override
+    default Map<String, Object> adopted(LiveStream stream) {
+        return Map.of();
+    }
+
+    @Override
+    default Position replacedThrough(LiveStream stream) {
+        return Position.ZERO;
+    }
+
+    @Override
+    default Future<Map<String, Object>> queryAdopted(LiveStream stream) {
+        return Future.succeededFuture(adopted(stream));
+    }
+
+    @Override
+    default void keepEndOfDeleted(StreamName name, Cursor end) {}
+
+    @Override
+    default @Nullable Cursor endOfDeleted(StreamName name) {
+        return null;
     }
 }

@@ -25,6 +25,7 @@ import dev.tidemark.read.World;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.tier.backup.Backup;
 import dev.tidemark.tier.backup.Restore;
+import dev.tidemark.tier.owner.BareSources;
 import dev.tidemark.tier.owner.Tier;
 import dev.tidemark.tier.owner.TierUpload;
 import java.io.ByteArrayInputStream;
@@ -106,7 +107,7 @@ class LeavingFileIT {
                     dir,
                     1,
                     new Tier.Pace(60_000, 60, true),
-                    () -> sources,
+                    (BareSources) () -> sources,
                     moved -> {},
                     new FakeClock(Sample.DAY));
         }

@@ -37,6 +37,7 @@ import dev.tidemark.keeper.append.ProducerHistory;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.tier.backup.Backup;
 import dev.tidemark.tier.backup.Restore;
+import dev.tidemark.tier.owner.BareSources;
 import dev.tidemark.tier.owner.Tier;
 import dev.tidemark.tier.owner.TierUpload;
 import java.io.ByteArrayInputStream;
@@ -94,7 +95,7 @@ class TierIT {
                 dir,
                 1,
                 new Tier.Pace(LAG_MS, 60, true),
-                () -> sources,
+                (BareSources) () -> sources,
                 moved::add,
                 clock);
     }
@@ -792,7 +793,7 @@ class TierIT {
                 data,
                 1,
                 new Tier.Pace(LAG_MS, 60, true),
-                () -> List.of(new TierUpload.Source(
+                (BareSources) () -> List.of(new TierUpload.Source(
                         taken.id(),
                         settings,
                         () -> taken,
@@ -825,7 +826,15 @@ class TierIT {
 
     private Tier uploaded(TierOwner owner, StreamArchive archive) {
         serve(archive);
-        Tier tier = new Tier(store(), owner, dir, 1, new Tier.Pace(LAG_MS, 60, true), () -> sources, moved::add, clock);
+        Tier tier = new Tier(
+                store(),
+                owner,
+                dir,
+                1,
+                new Tier.Pace(LAG_MS, 60, true),
+                (BareSources) () -> sources,
+                moved::add,
+                clock);
         tier.upload.finish();
         return tier;
     }

@@ -14,6 +14,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.tier.owner.BareSources;
 import dev.tidemark.tier.owner.Tier;
 import dev.tidemark.tier.owner.TierUpload;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ final class TierScene implements AutoCloseable {
                 dir,
                 1,
                 new Tier.Pace(LAG_MS, uploadsPerMinute, false),
-                new TierUpload.Sources() {
+                new BareSources() {
                     @Override
                     public List<TierUpload.Source> all() {
                         return sources(archives);
@@ -53,7 +54,7 @@ final class TierScene implements AutoCloseable {
                     @Override
                     public TierUpload.Visit next() {
                         if (changed == null) {
-                            return TierUpload.Sources.super.next();
+                            return BareSources.super.next();
                         }
                         List<TierUpload.Source> some = sources(changed);
                         changed = List.of();

@@ -46,11 +46,7 @@ public record AcceptedLoss(Set<Generation> except) {
     }
 
     public static void remove(DataDirectory data) {
-        try {
-            Files.deleteIfExists(file(data));
-        } catch (IOException e) {
-            throw Disk.failed(file(data) + " can't be removed", e);
-        }
+        Disk.delete(file(data));
     }
 
     private static Path file(DataDirectory data) {

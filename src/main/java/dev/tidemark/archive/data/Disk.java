@@ -128,6 +128,15 @@ public class Disk {
         }
     }
 
+    /** Deletes a file, if it exists. */
+    public static void delete(Path file) {
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            throw failed(file + " can't be removed", e);
+        }
+    }
+
     /** Removes a file, or a directory with everything in it. No error if it is gone already. */
     public static void deleteTree(Path root) throws IOException {
         BlockingCalls.check();

@@ -41,11 +41,7 @@ public final class RestoredLastRun {
     }
 
     public static void remove(DataDirectory data) {
-        try {
-            Files.deleteIfExists(file(data));
-        } catch (IOException e) {
-            throw Disk.failed(file(data) + " can't be removed", e);
-        }
+        Disk.delete(file(data));
     }
 
     private static Path file(DataDirectory data) {

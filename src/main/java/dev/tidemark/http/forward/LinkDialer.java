@@ -2,7 +2,7 @@ package dev.tidemark.http.forward;
 
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkSocket;
-import dev.tidemark.remote.ShardLocations;
+import dev.tidemark.remote.Peers;
 import dev.tidemark.runtime.SystemErrors;
 import dev.tidemark.runtime.VertxNetwork;
 import io.vertx.core.Future;
@@ -22,11 +22,11 @@ public final class LinkDialer implements Dialer {
     private static final long RESPONSE_MS = 60_000;
 
     private final HttpClient client;
-    private final ShardLocations shards;
+    private final Peers shards;
     private final ForwardedHeaders headers;
 
     /** @param secret {@code cluster.secret} */
-    public LinkDialer(Vertx vertx, ShardLocations shards, String secret, NodeTrust trust) {
+    public LinkDialer(Vertx vertx, Peers shards, String secret, NodeTrust trust) {
         this.shards = shards;
         headers = new ForwardedHeaders(secret);
         HttpClientOptions options =

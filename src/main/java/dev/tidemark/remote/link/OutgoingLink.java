@@ -4,7 +4,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkMetrics;
 import dev.tidemark.remote.LinkSocket;
-import dev.tidemark.remote.ShardLocations;
+import dev.tidemark.remote.Peers;
 import dev.tidemark.remote.wire.Frames;
 import dev.tidemark.remote.wire.WireOut;
 import dev.tidemark.runtime.Clock;
@@ -42,7 +42,7 @@ public final class OutgoingLink {
 
     private final Context context;
     private final String url;
-    private final ShardLocations locations;
+    private final Peers peers;
     private final LinkMetrics metrics;
     private final Clock clock;
 
@@ -64,10 +64,10 @@ public final class OutgoingLink {
     private record Call(WireOut frame, Promise<byte[]> response) {}
 
     /** @param context in no deployment, because the link outlives the shard that needs it first */
-    public OutgoingLink(Context context, String url, ShardLocations locations, LinkMetrics metrics, Clock clock) {
+    public OutgoingLink(Context context, String url, Peers peers, LinkMetrics metrics, Clock clock) {
         this.context = context;
         this.url = url;
-        this.locations = locations;
+        this.peers = peers;
         this.metrics = metrics;
         this.clock = clock;
     }
@@ -202,7 +202,7 @@ public final class OutgoingLink {
     }
 
     private void checkLiveness(long silentNs) {
-        if (locations.isDead(url)) {
+        if (peers.isDead(url)) {
             broke(new LinkBroken("the node " + url + " is dead"));
         } else if (silentNs >= SILENT_NS_MAX) {
             broke(new LinkBroken("the node " + url + " doesn't answer"));

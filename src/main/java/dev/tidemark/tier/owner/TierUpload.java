@@ -175,49 +175,37 @@ public final class TierUpload {
         Collection<Source> all();
 
         /** The streams for a round. They include each that has changed since the last call. */
-        default Visit next() {
-            return new Visit(all(), List.of(), List.of(), true);
-        }
+        Visit next();
 
         /**
          * Wakes the idle streams that have work for the uploader, and returns them. The tier may lack their folders,
          * for example. Called once, after the tier was listed.
          */
-        default Collection<Source> lacking() {
-            return List.of();
-        }
+        Collection<Source> lacking();
 
         /** Wakes an idle stream if older files have left its folder, and returns its sources. */
-        default Collection<Source> wakeIfPruned(StreamId folder) {
-            return List.of();
-        }
+        Collection<Source> wakeIfPruned(StreamId folder);
 
         /**
          * Called before the tier is claimed. Fails if the data directory is an older copy of the one that has filled
          * the tier. Its uploads would mix two histories.
          */
-        default void checkHistory() throws IOException {}
+        void checkHistory() throws IOException;
 
         /** Makes sure that the shared queue records a deletion. Otherwise its copy would bring the stream back. */
-        default void buryInQueue(StreamId stream) throws IOException {}
+        void buryInQueue(StreamId stream) throws IOException;
 
         /** Begins a comparison of the streams with entries that the shared queue never had. */
-        default QueueComparison compareUnseen() throws IOException {
-            throw new IOException("there is no shared queue");
-        }
+        QueueComparison compareUnseen() throws IOException;
 
         /** Reports the bytes of segments that a stream's limits have removed. */
-        default void pruned(StreamId stream, long bytes) {}
+        void pruned(StreamId stream, long bytes);
 
         /** Begins to add the erasures of the tier's record to a stream's own record, which lacks some. Doesn't block. */
-        default void eraseAgain(StreamId stream, Erasure inTier) {}
+        void eraseAgain(StreamId stream, Erasure inTier);
 
         /** The shared queue, if there is one. */
-        default Optional<Source> queue() {
-            return all().stream()
-                    .filter(source -> source.id().name().isShared())
-                    .findAny();
-        }
+        Optional<Source> queue();
     }
 
     /**

@@ -42,7 +42,7 @@ class RecoveredStateTest {
             "exact", new Acknowledged(true, true, LAST, false),
             "rebooted", new Acknowledged(true, false, LAST, false),
             "in doubt", new Acknowledged(true, true, LAST, true),
-            "none", Acknowledged.NONE);
+            "none", new Acknowledged(false, false, Position.ZERO, false));
 
     private static final Map<String, Position> ARCHIVES = Map.of(
             "empty",
@@ -183,7 +183,7 @@ class RecoveredStateTest {
         Evidence.Copies older = new Evidence.Copies(false, true, NOW_MS + 60_000);
         RecoveredState found = RecoveredState.of(new Evidence(
                 RESERVATIONS.get("stopped"),
-                Acknowledged.NONE,
+                new Acknowledged(false, false, Position.ZERO, false),
                 LAST,
                 REDIS.get("same"),
                 false,
