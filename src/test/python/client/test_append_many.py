@@ -92,7 +92,7 @@ def test_only_retryable_parts_are_sent_again_and_doubt_stays(scripted):
 
 @pytest.mark.parametrize(
     ("response", "words", "stored"),
-    [(problem(404, "no route", "not_found"), "no route", "no"), ({}, "isn't an acknowledgement", "unknown")],
+    [(problem(404, "no", "not_found"), "not_found", "no"), ({}, "isn't an acknowledgement", "unknown")],
 )
 def test_another_server_is_named(scripted, response, words, stored):
     client, responses, _ = scripted

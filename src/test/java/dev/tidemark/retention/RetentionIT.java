@@ -33,7 +33,8 @@ class RetentionIT {
     private static final long HOUR_MS = 3_600_000;
 
     @RegisterExtension
-    static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_FOLD_MAX_LAG", "1s"));
+    static final RunningServer SERVER =
+            new RunningServer(Map.of("TIDEMARK_FOLD_MAX_LAG", "1s", "TIDEMARK_REDIS_PACK", "off"));
 
     private static Api api() {
         return SERVER.sharedApi();

@@ -140,7 +140,10 @@ class TierIT {
 
     private List<String> objects() throws IOException {
         return new DirectoryStore(dir.resolve("tier"))
-                .list("", "", 1_000).stream().map(ObjectStore.Stored::name).toList();
+                .list("", "", 1_000).stream()
+                        .map(ObjectStore.Stored::name)
+                        .filter(name -> !FormatMark.isMark(name))
+                        .toList();
     }
 
     private StreamArchive newest(String name) throws IOException {

@@ -10,6 +10,7 @@ import dev.tidemark.client.ReadRange;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Problem;
 import java.io.IOException;
@@ -55,7 +56,8 @@ public final class EraseCommand extends StreamCommand {
             throw CommandFailure.usage("give exactly one of --before, --to and --id, with a value");
         }
         String name = Arguments.stream(stream);
-        String bound = bounds.get(0);
+        // An erasure ignores a cursor's floors, so the count must ignore them too.
+        String bound = before == null ? bounds.get(0) : Cursor.withoutFloors(before);
         Instant time = to == null ? null : Instant.ofEpochMilli(TimeArgument.parseCutoffMs("--to", to));
         String moment = time == null ? "" : " before " + TimeArgument.print(time.toEpochMilli());
         ReadRange range = time == null

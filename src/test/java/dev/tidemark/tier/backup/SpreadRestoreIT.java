@@ -129,6 +129,7 @@ class SpreadRestoreIT {
     /** @param losses those at the end of member 1 */
     private void backUp(Position cut, Gap... losses) throws IOException {
         Backup backup = Backup.open(store(), hole -> {});
+        backup.mark();
         backup.markMissingAsDeleted(Set.of(ID));
         backup.spreadRecord(ID, member(0).copy(Position.ZERO).record());
         List<BackupCut.Member> copied = new ArrayList<>();
