@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * hints, which get corrected: a shard refuses a call that treats a spread stream as whole, and a member refuses another
  * generation. Any thread.
  */
-public final class SpreadMap {
+public class SpreadMap {
     private static final int HINTS_MAX = 10_000;
 
     /** Most streams at a time for which all shards are asked. */

@@ -193,7 +193,9 @@ class AppendIT {
         lines.set(1_004, "bad");
         assertEquals(1, run.at(server, "append", "s", file(text(lines))));
         assertEquals(
-                "tidemark: 400 body can't be read: line 1005, column 2: not JSON. "
+                "tidemark: 400 body can't be read: line 1005, column 2: not JSON; one JSON value a line is needed;"
+                        + " --text stores lines of text, --split reads an array or JSON that spans lines, and --whole makes one"
+                        + " event of all. CSV must be converted first. "
                         + "Stored: 1000 events, up to line 1000, last id E1000; nothing after that\n",
                 run.err());
         assertEquals("", run.out());

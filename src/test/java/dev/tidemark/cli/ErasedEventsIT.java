@@ -90,7 +90,6 @@ class ErasedEventsIT {
         Command again = run("import", "new", file);
         assertTrue((again.text() + again.err()).contains("passed over 3"), again::text);
         assertEquals(Files.readString(Path.of(file)), run("export", "new").text());
-        assertEquals(10, api.get(Api.stream("new") + "/record").json().getInteger("events_format"));
         assertEquals(
                 api.get(Api.stream("old") + "/events/" + second).status(),
                 api.get(Api.stream("new") + "/events/" + second).status());

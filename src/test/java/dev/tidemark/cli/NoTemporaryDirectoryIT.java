@@ -1,15 +1,18 @@
 package dev.tidemark.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** zstd's native library can't be unpacked in the temporary directory. */
@@ -18,7 +21,8 @@ class NoTemporaryDirectoryIT {
     Path work;
 
     @Test
-    void theServerUsesItsDataDirectoryAndAnOfflineCheckNamesTheRemedy() throws Exception {
+    @EnabledOnOs(OS.LINUX)
+    void theServerUsesItsDataDirectory() throws Exception {
         String noFolder = "-Djava.io.tmpdir=" + work.resolve("missing");
         Path data = work.resolve("data");
         List<String> events = Collections.nCopies(500, "{\"origin\":\"DTW\"}");
@@ -26,21 +30,20 @@ class NoTemporaryDirectoryIT {
             assertEquals(201, server.api().append("s", events).status());
             assertEquals(200, server.api().fold("s").status());
             assertEquals(events, server.api().payloads("/v1/streams/s/events?limit=500"));
-            assertEquals(ServerProcess.TERMINATED, server.terminate());
+            String mapped = Files.readString(Path.of("/proc/" + server.pid() + "/maps"));
+            assertTrue(mapped.contains(data.toRealPath() + "/libzstd"), "the library was loaded from elsewhere");
         }
+    }
 
-        Process verify = new ProcessBuilder(
-                        ServerProcess.java(),
-                        noFolder,
-                        "-jar",
-                        ServerProcess.jar(),
-                        "verify",
-                        "--data",
-                        data.toString())
-                .redirectErrorStream(true)
-                .start();
-        String said = new String(verify.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(2, verify.waitFor(), said);
-        assertTrue(said.contains("-Djava.io.tmpdir=DIR") && !said.contains("damaged"), said);
+    @Test
+    void aStartWithoutTheLibraryNamesTheRemedy() {
+        List<String> noLibrary = List.of("-DZstdNativePath=" + work.resolve("missing"));
+        String said = assertThrows(
+                        IllegalStateException.class,
+                        () -> ServerProcess.startJvm(work.resolve("data"), Map.of(), noLibrary)
+                                .close())
+                .getMessage();
+        assertTrue(
+                said.contains("zstd's native library can't be loaded") && said.contains("-Djava.io.tmpdir=DIR"), said);
     }
 }

@@ -145,24 +145,25 @@ final class EdgeFixture implements AutoCloseable {
             RequestForwarder.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
         ManyAppends many = new ManyAppends(
                 ingest::storePart, options.limits(), vertx::executeBlocking, CallerContext.of(vertx), Clock.system());
+        Backend fakes = new Backend(
+                ingest,
+                many,
+                reads,
+                new ManyStreamPorts(
+                        (prefixes, after, limit) ->
+                                Future.succeededFuture(new ManyStreamPorts.Listed(List.of(), List.of())),
+                        60_000,
+                        () -> true,
+                        parked -> {}),
+                folds,
+                null,
+                groups.port,
+                groups.overview,
+                () -> checks,
+                null);
         return new HttpEdge(
                 vertx,
-                new Backend(
-                        ingest,
-                        many,
-                        reads,
-                        new ManyStreamPorts(
-                                (prefixes, after, limit) ->
-                                        Future.succeededFuture(new ManyStreamPorts.Listed(List.of(), List.of())),
-                                60_000,
-                                () -> true,
-                                parked -> {}),
-                        folds,
-                        null,
-                        groups.port,
-                        groups.overview,
-                        () -> checks,
-                        null),
+                front != null && front.forNodes() ? OneMember.around(fakes, ownerShards) : fakes,
                 front,
                 options,
                 new BodyMemory(bodiesBytesMax, clock),

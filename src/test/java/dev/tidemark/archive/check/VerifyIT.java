@@ -49,7 +49,8 @@ class VerifyIT {
 
     @BeforeEach
     void start() {
-        server = ServerProcess.start(dir.resolve("data"), Map.of("TIDEMARK_FOLD_MAX_LAG", "1h"));
+        server = ServerProcess.start(
+                dir.resolve("data"), Map.of("TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_REDIS_PACK", "off"));
     }
 
     @AfterEach
@@ -277,6 +278,8 @@ class VerifyIT {
     @Smoke
     void anArchiveOfAKilledServerIsGoodAndSaysWhatIsNotProven() throws IOException {
         fill(2_000);
+        assertEquals(201, server.api().append(STREAM, List.of("1")).status());
+        assertEquals(200, server.api().fold(STREAM).status());
         server.kill();
         try (Stream<Path> files = Files.list(server.data())) {
             assertNotEquals(0, files.count());

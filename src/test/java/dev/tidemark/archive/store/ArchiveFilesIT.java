@@ -80,7 +80,7 @@ class ArchiveFilesIT {
     }
 
     private void start() {
-        server = ServerProcess.start(data, Map.of("TIDEMARK_FOLD_MAX_LAG", "300ms"));
+        server = ServerProcess.start(data, Map.of("TIDEMARK_FOLD_MAX_LAG", "300ms", "TIDEMARK_REDIS_PACK", "off"));
     }
 
     private void stop() {

@@ -55,7 +55,14 @@ class LostFilesIT {
 
     private static ServerProcess start(Path data, String clock) {
         return ServerProcess.start(
-                data, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", clock, "TIDEMARK_TEST_FILE_BYTES", "none"));
+                data,
+                Map.of(
+                        "TIDEMARK_TEST_CLOCK_OFFSET",
+                        clock,
+                        "TIDEMARK_TEST_FILE_BYTES",
+                        "none",
+                        "TIDEMARK_REDIS_PACK",
+                        "off"));
     }
 
     /** The id of a producer decides in which stripe its events stand. */
