@@ -12,7 +12,6 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -71,7 +70,7 @@ class BlockFormatIT extends FormatSample {
                 ServerProcess filled = startFilled()) {
             for (ServerProcess server : List.of(restored, filled)) {
                 assertHasCopied(server);
-                assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 3\n"));
+                assertMarked(server);
             }
         }
     }

@@ -2,7 +2,6 @@ package dev.tidemark.release;
 
 import static dev.tidemark.support.client.DurableAt.TEXT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -11,7 +10,6 @@ import dev.tidemark.support.client.DurableAt;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,7 +52,7 @@ class DurableFormatIT extends FormatSample {
             stream.post(DurableAt.JSON, "9", "Stream-Seq", sequence).expect(409);
             stream.post(DurableAt.JSON, "9", "Stream-Seq", sequence + "0").expect(204);
         }
-        assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 9\n"));
+        assertMarked(server);
         server.assertCleanLog();
     }
 

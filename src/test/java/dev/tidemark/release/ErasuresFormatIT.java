@@ -1,7 +1,6 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -11,7 +10,6 @@ import dev.tidemark.support.client.Api;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -50,7 +48,7 @@ class ErasuresFormatIT extends FormatSample {
         server.api().append("o/1", List.of("9"));
         Waiting.await().until(() -> copies(server.api()).contains(9));
         assertEquals(List.of(7, "blank", 9), copies(server.api()));
-        assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 10\n"));
+        assertMarked(server);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -168,6 +169,11 @@ abstract class FormatSample {
         long seconds = (recorded.getLong("ended_ms") - System.currentTimeMillis()) / 1_000 + later.toSeconds();
         all.put("TIDEMARK_TEST_CLOCK_OFFSET", seconds + "s");
         return all;
+    }
+
+    static void assertMarked(ServerProcess server) throws IOException {
+        String id = Files.readString(server.data().resolve("id"));
+        assertTrue(id.endsWith("format " + StoredFormat.newest() + "\n"), id);
     }
 
     /** Starts the server that was killed. */

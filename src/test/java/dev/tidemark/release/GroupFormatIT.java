@@ -1,7 +1,6 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -11,7 +10,6 @@ import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +65,7 @@ class GroupFormatIT extends FormatSample {
                 ServerProcess filled = startFilled()) {
             for (ServerProcess server : List.of(restored, filled)) {
                 assertGoesOn(server, "copied", 4);
-                assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 4\n"));
+                assertMarked(server);
             }
         }
     }

@@ -2,7 +2,6 @@ package dev.tidemark.release;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -11,7 +10,6 @@ import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -43,7 +41,7 @@ class HeadersFormatIT extends FormatSample {
             List<JsonObject> found = server.api().lines(EVENTS + "&control=false");
             SamplesIT.assertHas(recorded.getJsonArray(events), new JsonArray(found), events);
             assertEquals("é0", found.get(0).getJsonObject("headers").getString("n"));
-            assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 12\n"));
+            assertMarked(server);
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
@@ -11,7 +10,6 @@ import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -60,7 +58,7 @@ class LifetimeFormatIT extends FormatSample {
                 ServerProcess filled = startFilled()) {
             for (ServerProcess server : List.of(restored, filled)) {
                 assertGoesOn(server, List.of("done"));
-                assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 5\n"));
+                assertMarked(server);
             }
         }
     }

@@ -1,7 +1,6 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -10,7 +9,6 @@ import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PastDays;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,7 +44,7 @@ class LongFilesFormatIT extends FormatSample {
                         PastDays.rollFiles(server.data(), stream).size());
             }
             Command.against(server.url(), "verify").succeeded();
-            assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 11\n"));
+            assertMarked(server);
             server.assertCleanLog();
         }
     }

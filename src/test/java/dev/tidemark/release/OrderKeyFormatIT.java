@@ -11,7 +11,6 @@ import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +39,7 @@ class OrderKeyFormatIT extends FormatSample {
         group.post("leave", JsonObject.of("consumer", "worker"));
         assertEquals(List.of(1), group.settle("ack", 9));
         assertEquals(List.of(1, 1), group.rest());
-        assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 7\n"));
+        assertMarked(server);
         server.assertCleanLog();
     }
 

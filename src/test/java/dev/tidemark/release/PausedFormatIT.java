@@ -1,7 +1,6 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -10,7 +9,6 @@ import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +34,7 @@ class PausedFormatIT extends FormatSample {
         assertEquals(List.of(), group.rest());
         assertEquals(200, group.put("{\"paused\":false}").status());
         assertEquals(List.of(2, 3), group.rest());
-        assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 11\n"));
+        assertMarked(server);
         server.assertCleanLog();
     }
 

@@ -63,7 +63,7 @@ class PiecesFormatIT extends FormatSample {
     void aKilledServerGoesOn() throws IOException {
         try (ServerProcess server = startKilled()) {
             assertGoesOn(server, "killed");
-            assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 8\n"));
+            assertMarked(server);
             Command.against(server.url(), "verify").succeeded();
             server.assertCleanLog();
         }

@@ -1,7 +1,6 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -10,7 +9,6 @@ import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -57,7 +55,7 @@ class WaitingJobsFormatIT extends FormatSample {
         assertEquals(List.of(0), group(server, "due").rest());
         assertEquals(List.of(IN_2038, 7), group(server, "keyed").rest());
         assertEquals(List.of(), group(server, "delayed").rest());
-        assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 10\n"));
+        assertMarked(server);
         server.assertCleanLog();
     }
 

@@ -1,10 +1,8 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -12,7 +10,6 @@ import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -49,8 +46,7 @@ class YoungFormatIT extends FormatSample {
     @Test
     void aKilledServerGoesOn() throws IOException {
         try (ServerProcess server = startKilled()) {
-            assertTrue(
-                    Files.readString(server.data().resolve("id")).endsWith("format " + StoredFormat.newest() + "\n"));
+            assertMarked(server);
             assertGoesOn(server.api(), List.of("idle", "woken", "moved", "last"));
             Command.against(server.url(), "verify").succeeded();
             server.assertCleanLog();
