@@ -23,7 +23,8 @@ class NoTemporaryDirectoryIT {
     @Test
     @EnabledOnOs(OS.LINUX)
     void theServerUsesItsDataDirectory() throws Exception {
-        String noFolder = "-Djava.io.tmpdir=" + work.resolve("missing");
+        String noFolder =
+                "-Djava.io.tmpdir=" + Files.createFile(work.resolve("file")).resolve("below");
         Path data = work.resolve("data");
         List<String> events = Collections.nCopies(500, "{\"origin\":\"DTW\"}");
         try (ServerProcess server = ServerProcess.startJvm(data, Map.of(), List.of(noFolder))) {
