@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * return. The calls block; one thread.
  *
  * <p>A <i>block</i> is here a block of a segment: a run of excerpts that is stored and read as one
- * ({@link CopiedBlocks}). Only {@link #hasBlocks} means the compressed blocks of events.
+ * ({@link CopiedBlocks}).
  */
 public final class CopiedPages {
     private final CopiedBlocks blocks;

@@ -518,7 +518,7 @@ public final class Shard {
     }
 
     /**
-     * Prepares an orderly hand-over; see {@link Storage#beforeHandOver}. Also waits until all stripes have reconnected.
+     * Prepares an orderly hand-over; see {@link Departure#beforeHandOver}. Also waits until all stripes have reconnected.
      * A stripe whose connection broke doesn't know yet if Redis has lost events. Its reconnect finds that out, and
      * leaves the evidence for the next owner in its fence.
      */
