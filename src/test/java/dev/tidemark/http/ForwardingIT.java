@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ForwardingIT {
     private static final String EVENTS = "/v1/streams/s/events";
     /** Only a subscription to one member is forwarded. Relays serve the others. */
-    private static final String MEMBER = "?member=0";
+    private static final String MEMBER = "?member=1";
 
     private static final String SUBSCRIBE = "/v1/streams/s/subscribe" + MEMBER;
     private static final String APPEND = EdgeFixture.head("POST " + EVENTS, "Content-Length: 1") + "1";

@@ -10,7 +10,7 @@ import dev.tidemark.stream.LiveStream;
 import java.lang.reflect.Proxy;
 import java.util.Map;
 
-/** Lets a backend of fakes serve each of its streams also as member 0 of a spread stream. */
+/** Lets a backend of fakes serve each of its streams also as member 1 of a spread stream. */
 final class OneMember extends SpreadMap {
     private OneMember() {
         super(null, shard -> null);
@@ -38,10 +38,12 @@ final class OneMember extends SpreadMap {
     /** A stream that is only asked for its membership. */
     @Override
     public LiveStream member(StreamName name, int index) {
-        return (LiveStream) Proxy.newProxyInstance(
-                LiveStream.class.getClassLoader(),
-                new Class<?>[] {LiveStream.class},
-                (stream, method, arguments) -> new Membership(index, Membership.State.LIVE));
+        return index != 1
+                ? null
+                : (LiveStream) Proxy.newProxyInstance(
+                        LiveStream.class.getClassLoader(),
+                        new Class<?>[] {LiveStream.class},
+                        (stream, method, arguments) -> new Membership(index, Membership.State.LIVE));
     }
 
     @Override
