@@ -15,6 +15,7 @@ import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.livelog.FakeLiveLog;
 import io.vertx.core.Future;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -70,7 +71,7 @@ class LifeScriptsTest {
                     "application/vnd.tidemark.events+ndjson",
                     "{\"data\":1}\n{\"finish\":\"done\"}",
                     ProducerHeaders.NONE));
-            s.create("s", Map.of(setting, "default"));
+            s.create("s", Collections.singletonMap(setting, null));
             s.stop();
             s.emptyRedis();
             s.start();
