@@ -28,7 +28,7 @@
  *
  * <p><b>A proxy's redirect, page, 404 or other 5xx counts as an outage</b> once Tidemark has responded on that route.
  * Before that, it means a wrong URL, but JavaScript's readers keep trying. An append's {@code stored} is {@code no}
- * after a failed connect or TLS handshake, which browsers can't tell. It is also {@code no} after a proxy's 301, 308,
+ * after a failed connect or TLS handshake, which browsers can't detect. It is also {@code no} after a proxy's 301, 308,
  * 401, 407, 409 to 415, 422, 429 and 431. A proxy's other statuses may replace a response.
  */
 @NullMarked

@@ -38,7 +38,7 @@ public final class StreamSubscription implements Subscription {
         CLOSED
     }
 
-    /** What a supply must do for a follower. */
+    /** The next move of a supply for a follower. */
     public enum Pace {
         DELIVER,
         /** Move it to the stream's end, and deliver a gap for the events in between. */
@@ -152,7 +152,7 @@ public final class StreamSubscription implements Subscription {
         }
     }
 
-    /** Tells the subscriber that it has caught up, once after each {@link #reachTail}. */
+    /** Reports to the subscriber that it has caught up, once after each {@link #reachTail}. */
     public void reportCaughtUp() {
         if (caughtUpIsDue && !isClosed()) {
             caughtUpIsDue = false;

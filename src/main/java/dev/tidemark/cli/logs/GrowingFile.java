@@ -47,7 +47,7 @@ final class GrowingFile {
         NEWEST,
         /** It was rotated, and its last line has no end. */
         UNENDED_LINE,
-        /** It was rotated, and then deleted or moved away. */
+        /** It was rotated, and then deleted or moved elsewhere. */
         MISSING,
         /** It was rotated, and nothing is left in it. */
         COMPLETE
