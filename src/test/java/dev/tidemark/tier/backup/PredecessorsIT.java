@@ -72,8 +72,6 @@ class PredecessorsIT {
     /** The second of three owners stores nothing, so the third names the first. */
     private void skipAnOwner(Owners owners, Path objects) throws IOException {
         try (ServerProcess first = owners.next(ServerProcess.jar())) {
-            // The queue begins a moment after the start. Streams that are created earlier get folders.
-            Waiting.await().until(() -> first.log().stream().anyMatch(line -> line.contains("share one queue")));
             append(first, "first");
             first.terminate();
         }
