@@ -6,9 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Releases a worker's events to its group, with one try.  Thread-safe.
- */
+/** Releases a worker's events to its group, with one try. Thread-safe. */
 final class Releases {
     /** Time limit for leaving the group, so that a hanging server doesn't hold up a worker's stop for long. */
     private static final Duration LEAVE_WITHIN = Duration.ofSeconds(5);

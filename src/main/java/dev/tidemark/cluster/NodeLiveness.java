@@ -153,9 +153,9 @@ final class NodeLiveness {
                         && node.getValue().line.accepting());
         nodes.forEach((node, seen) -> {
             // A line that vanishes shows that Redis has gone back to older data. But the list of removed lines is
-            // short,
-            // so two cases must not count. A node removes its own line when it leaves; that line accepts no shards. And
-            // the lines of long dead nodes are removed; such a node is dead here too, or was never seen to change.
+            // short, so two cases must not count. A node removes its own line when it leaves; that line accepts no
+            // shards. And the lines of long dead nodes are removed; such a node is dead here too, or was never seen to
+            // change.
             if (!lines.containsKey(node)
                     && seen.hasChanged
                     && !seen.missing

@@ -13,9 +13,8 @@
  *
  * <p><b>Reading order.</b> Begin with {@code FoldCycle}, the steps of one fold, and {@code StreamFold}, their state.
  * {@code SliceCheck} finds missing events, and {@code TrimPlanner} finds the position of a trim. {@code FoldTurns}
- * and {@code FoldQueue} schedule the cycles of a {@code FoldVerticle},
- * and {@code JointFold} folds many slow streams in one job. {@code
- * StreamStore} creates, changes and deletes streams. The other classes serve restarts and repairs.
+ * and {@code FoldQueue} schedule the cycles of a {@code FoldVerticle}, and {@code JointFold} folds many slow streams in
+ * one job. {@code StreamStore} creates, changes and deletes streams. The other classes serve restarts and repairs.
  *
  * <p><b>Invariants.</b> {@code trimmed ≤ W ≤ frontier}, and W is published only after the fsync. Trims go by id,
  * because {@code MAXLEN} can't stop at W. A stream has at most one cycle at a time. No ordinal is skipped silently: a

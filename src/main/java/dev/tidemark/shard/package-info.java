@@ -19,8 +19,8 @@
  * above all that the previous owner may have assigned. A clean stop or hand-over is recorded only if that hides no
  * loss; otherwise the next owner starts as after a kill. A stored format is marked before anything is written in it.
  *
- * <p><b>The kind of storage is chosen once.</b> Each kind with a disk extends the one before, and overrides only the
- * rules that differ. So the other parts needn't ask whether there is a tier.
+ * <p><b>The kind of storage is chosen once.</b> {@code DiskStorage} has the rules that a tier or a cluster changes. So
+ * the other parts needn't ask whether there is a tier.
  *
  * <p><b>Events that Redis lost are uploaded at once</b>, because only memory has them. If Redis has gone back to an
  * earlier owner's claim, the <i>forgotten owner</i> then stops. The next owner finds a higher epoch in the tier than in

@@ -92,7 +92,7 @@ final class ShardScene extends ScriptedClient {
             world.time.host(() -> {
                 try {
                     scene.start();
-                    // The shared queue and its format begin a moment after the start.
+                    // The background work begins a moment after the start.
                     scene.run(2_000);
                     script.run(scene);
                     return scene;

@@ -31,7 +31,7 @@ record LastReservation(Additions additions, String run, long redisMs) {
     private static final String RUN_AT_RISK = "redis_run_id";
 
     /**
-     * The fields that a shard adds to the text of a {@link ReservationFile}.  Old reservations have none.
+     * The fields that a shard adds to the text of a {@link ReservationFile}. Old reservations have none.
      *
      * @param number rises with each reservation
      * @param isCopied true if the writer had copies to the tier turned on
