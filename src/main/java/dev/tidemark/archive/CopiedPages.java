@@ -168,7 +168,17 @@ public final class CopiedPages {
      */
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position top = Position.min(before, end.next());
-        PageStart start = new PageStart(top, from, eventsMax, bytesMax);
+        return PageStart.page(
+                top,
+                from,
+                eventsMax,
+                bytesMax,
+                sieve,
+                start -> search(start, top),
+                (start, events, bytes) -> read(start.first().previous(), top.previous(), events, bytes, sieve));
+    }
+
+    private void search(PageStart start, Position top) {
         // Begin with the block that may have the highest wanted position, top.previous(). addressAfter() finds the
         // first block that ends above its argument, so step back once more.
         CopiedBlocks.Address address = blocks.addressAfter(top.previous().previous());
@@ -188,7 +198,5 @@ public final class CopiedPages {
             found = start.takeGroup();
             address = blocks.previous(address);
         }
-        ArchivePage page = read(start.first().previous(), top.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve);
-        return new ArchivePage(page.events(), page.gaps(), start.hasMore());
     }
 }

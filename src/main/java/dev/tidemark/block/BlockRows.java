@@ -179,7 +179,7 @@ public final class BlockRows {
 
     /** True if an event matches the sieve's filter. */
     public boolean passes(Sieve sieve, Generation stream, int i) {
-        return sieve.passes(FieldPairs.typeIn(stream, type(i)), body, starts[i], payloadLength(i));
+        return sieve.passes(ms[i], seq[i], FieldPairs.typeIn(stream, type(i)), body, starts[i], payloadLength(i));
     }
 
     /** Adds an event to a chunk. */

@@ -2,6 +2,7 @@ package dev.tidemark.collect;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Selection;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -75,11 +76,19 @@ public record CollectedReads(Reads reads, EventLoop.Current loops) implements Re
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
+        return range(name, request, () -> reads.scan(name, request));
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, ReadRequest request, Selection selection) {
+        return range(name, request, () -> reads.scan(name, request, selection));
+    }
+
+    private Future<Scan> range(StreamName name, ReadRequest request, Supplier<Future<Scan>> start) {
         // New copies come after every cursor.
         Future<Scan> started = request.before() != null
-                ? reads.scan(name, request)
-                : afterCopies(
-                        name, () -> reads.scan(name, request), scan -> new WithoutEnd(scan, request.descending()));
+                ? start.get()
+                : afterCopies(name, start, scan -> new WithoutEnd(scan, request.descending()));
         return started.map(scan -> new NoticeGaps(scan, request.descending()));
     }
 

@@ -87,6 +87,11 @@ public record Erasure(
         return !event.isAfter(through()) || singles.containsKey(event);
     }
 
+    /** True if an event is erased, by its id or in a collection's source. Its payload is {@code length} bytes of {@code source}. */
+    public boolean covers(Position event, String type, byte[] source, int from, int length) {
+        return covers(event) || copies.cover(event, type, source, from, length);
+    }
+
     /** True if an event is erased, and isn't a blank yet. */
     public boolean hides(Event event) {
         return !ReservedType.isErased(event.type()) && (covers(event.id()) || isErasedCopy(event));
@@ -94,6 +99,13 @@ public record Erasure(
 
     private boolean isErasedCopy(Event event) {
         return copies.cover(event.id(), event.type(), event.payload(), 0, event.payload().length);
+    }
+
+    /** A number other than 0 that changes whenever an event above the horizon is erased. Takes constant time. */
+    public long revision() {
+        return singles.isEmpty() && copies.isEmpty()
+                ? 1
+                : 2 * (horizon.stamp * 1_000_003 + copies.stamp() * 1_009 + singles.size());
     }
 
     /** The newest stamp of all. */
@@ -359,10 +371,12 @@ public record Erasure(
             Chunk chunk = slice.chunk();
             int from = slice.from();
             for (int i = from; i < slice.to(); i++) {
-                Position id = chunk.position(i);
-                if (covers(id)
-                        || copies.cover(
-                                id, chunk.type(i), chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i))) {
+                if (covers(
+                        chunk.position(i),
+                        chunk.type(i),
+                        chunk.slab(),
+                        chunk.payloadStart(i),
+                        chunk.payloadLength(i))) {
                     shown.add(new Slice(chunk, from, i));
                     shown.add(blank(chunk, i));
                     from = i + 1;

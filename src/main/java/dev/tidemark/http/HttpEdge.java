@@ -23,6 +23,7 @@ import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.TimingWheel;
+import dev.tidemark.search.KeyIndexes;
 import dev.tidemark.search.SearchMetrics;
 import dev.tidemark.spread.SpreadMap;
 import io.netty.channel.ChannelPipeline;
@@ -68,6 +69,7 @@ public final class HttpEdge extends VerticleBase {
     public final ClientLimits limits;
     public final HttpMetrics metrics = new HttpMetrics();
     public final SearchMetrics searchMetrics = new SearchMetrics();
+    public final KeyIndexes keyIndexes;
     public final Compressor compressor = new Compressor();
     public final ResponseBuffer responseBuffer = new ResponseBuffer();
 
@@ -106,7 +108,9 @@ public final class HttpEdge extends VerticleBase {
             Connections connections,
             AccessControl access,
             ClientLimits limits,
+            KeyIndexes keyIndexes,
             Clock clock) {
+        this.keyIndexes = keyIndexes;
         this.options = options;
         this.cluster = cluster;
         this.clock = clock;

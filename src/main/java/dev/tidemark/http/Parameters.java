@@ -6,6 +6,8 @@ import dev.tidemark.event.time.PlausibleTimes;
 import dev.tidemark.event.time.TimeText;
 import dev.tidemark.http.exchange.RequestTarget;
 import dev.tidemark.read.View;
+import dev.tidemark.search.KeyIndexes;
+import dev.tidemark.search.NewestBy;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -157,6 +159,12 @@ public final class Parameters {
             throw wrong(name, String.join(" or ", allowed));
         }
         return value;
+    }
+
+    /** The parameter {@code newest_by}; null if there is none. */
+    public @Nullable NewestBy newestBy(KeyIndexes indexes) {
+        String text = text(NewestBy.PARAMETER);
+        return text == null ? null : new NewestBy(text, indexes);
     }
 
     /** The filter; null if there is none. */

@@ -27,8 +27,8 @@ import dev.tidemark.read.Seam;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.VertxBuffers;
-import dev.tidemark.search.CopyPaths;
 import dev.tidemark.search.FoundTail;
+import dev.tidemark.search.NewestBy;
 import dev.tidemark.search.Search;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
@@ -43,8 +43,19 @@ import org.jspecify.annotations.Nullable;
 final class ReadRoutes {
     private static final List<String> TAIL_PARAMETERS =
             List.of("n", "view", "control", "member", "keys", "between", "filter");
-    private static final List<String> RANGE_PARAMETERS =
-            List.of("after", "before", "from", "to", "limit", "order", "view", "on_gap", "control", "member", "filter");
+    private static final List<String> RANGE_PARAMETERS = List.of(
+            "after",
+            "before",
+            "from",
+            "to",
+            "limit",
+            "order",
+            "view",
+            "on_gap",
+            "control",
+            "member",
+            "filter",
+            NewestBy.PARAMETER);
 
     /** Room for the JSON around the events of a tail. */
     private static final int FRAME_BYTES = 1_536;
@@ -81,11 +92,10 @@ final class ReadRoutes {
                     reads.tail(name, n, view, limits.pageBytesMax()),
                     tail -> tail(exchange, reads, tail, null, lines, control));
         } else {
-            Search search = Searcher.search(exchange, reads, name, filter);
+            Search search = Searcher.search(exchange, reads, name, filter, null);
             exchange.on(
                     search.tail(n, view, limits.pageBytesMax())
-                            .compose(
-                                    found -> CopyPaths.hint(reads, name, filter).map(found::with)),
+                            .compose(found -> search.hint().map(found::with)),
                     found -> tail(exchange, reads, found.tail(), found, lines, control));
         }
     }
@@ -182,7 +192,7 @@ final class ReadRoutes {
             boolean control) {
         JsonOut end = new JsonOut(control ? 128 : 0);
         if (control) {
-            RangeResponse.endFields(tail.cursor(), tail.complete(), end);
+            RangeResponse.endFields(tail.cursor().toString(), tail.complete(), end);
             if (found != null) {
                 SearchJson.tail(found, end);
             }
@@ -225,7 +235,7 @@ final class ReadRoutes {
                         form,
                         control,
                         limits.pageBytesMax())
-                .start(parameters.filter());
+                .start(parameters.filter(), parameters.newestBy(Searcher.keyIndexes(exchange)));
     }
 
     // ---- one event

@@ -76,6 +76,16 @@ public record ReadRequest(
         return new ReadRequest(after, before, firstMs, endMs, limit, descending, view, continueOnGap, filter);
     }
 
+    /** The same range without a limit of events. */
+    public ReadRequest unlimited() {
+        return new ReadRequest(after, before, fromMs, toMs, Long.MAX_VALUE, descending, view, continueOnGap, filter);
+    }
+
+    /** The same range, in which removed events are a gap and no error. */
+    public ReadRequest continuingOnGap() {
+        return new ReadRequest(after, before, fromMs, toMs, limit, descending, view, true, filter);
+    }
+
     /**
      * Returns the same range with a filter. The limit is removed, because only the caller knows how many events match.
      */

@@ -1,6 +1,7 @@
 package dev.tidemark.read;
 
 import dev.tidemark.event.Event;
+import dev.tidemark.event.filter.Selection;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -65,6 +66,14 @@ public interface Reads {
      * at its start are gone.
      */
     Future<Scan> scan(StreamName name, ReadRequest request);
+
+    /**
+     * Starts a range read that may leave out the events that a selection doesn't want. Only an archive of this process
+     * does that, on a worker. So the caller must expect any event, but not one that the selection has refused and kept.
+     */
+    default Future<Scan> scan(StreamName name, ReadRequest request, Selection selection) {
+        return scan(name, request);
+    }
 
     /**
      * Starts a read of the final events between any two positions. Missing events never make this read fail: the pages
@@ -150,6 +159,11 @@ public interface Reads {
         /** Number of pages that the scan reads at the same time: one for each member of a spread stream. */
         default int members() {
             return 1;
+        }
+
+        /** The text with which a client continues this read at a page's cursor. */
+        default String continuation(Cursor cursor) {
+            return cursor.toString();
         }
 
         /** Bytes of heap held by the events that the scan has read ahead. */

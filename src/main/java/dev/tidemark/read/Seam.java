@@ -60,17 +60,21 @@ public record Seam(
      * @param through the horizon
      * @param highest the newest event that may be erased
      * @param isSweeping true while files may still hold erased payloads
+     * @param revision see {@link Erasure#revision}; 0 if an owner can't say
      */
-    public record Erased(Position through, Position highest, boolean isSweeping) {
+    public record Erased(Position through, Position highest, boolean isSweeping, long revision) {
         public static @Nullable Erased of(Erasure erasure) {
-            return erasure.isEmpty() ? null : new Erased(erasure.through(), erasure.highest(), !erasure.isSwept());
+            return erasure.isEmpty()
+                    ? null
+                    : new Erased(erasure.through(), erasure.highest(), !erasure.isSwept(), erasure.revision());
         }
 
         public Erased and(Erased other) {
             return new Erased(
                     Position.max(through, other.through),
                     Position.max(highest, other.highest),
-                    isSweeping || other.isSweeping);
+                    isSweeping || other.isSweeping,
+                    revision == 0 || other.revision == 0 ? 0 : revision + other.revision);
         }
     }
 

@@ -4,6 +4,8 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Selection;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -234,14 +236,21 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
-        return scan(name, request, CATCH_UP_POLLS);
+        return scan(name, request, null, CATCH_UP_POLLS);
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, ReadRequest request, Selection selection) {
+        // Events that the reader has got as provisional ones are removed after the archive, too late for a selection.
+        Cursor after = request.after() == null ? null : Cursor.parseOrNull(request.after());
+        return scan(name, request, after == null || after.floors().isEmpty() ? selection : null, CATCH_UP_POLLS);
     }
 
     /**
      * Starts a range read. An adopted stream first gets a moment to catch up with its Redis key, as it must after its
      * adoption. The read is incomplete if that time isn't enough.
      */
-    private Future<Scan> scan(StreamName name, ReadRequest request, int checksLeft) {
+    private Future<Scan> scan(StreamName name, ReadRequest request, @Nullable Selection selection, int checksLeft) {
         return useAndRead(name, source -> {
             long behind = source.generation().isAdopted() ? ports.behind().applyAsLong(source.stream()) : 0;
             // Unread entries exist, or the key wasn't polled yet. -1 means that Redis is unreachable, where waiting
@@ -253,11 +262,14 @@ public final class StreamReads implements Reads, Audits.Port {
                         .loop()
                         .schedule(
                                 CATCH_UP_POLL_MS,
-                                () -> scan(name, request, checksLeft - 1).onComplete(later));
+                                () -> scan(name, request, selection, checksLeft - 1)
+                                        .onComplete(later));
                 return later.future();
             }
             String filter = request.filter();
-            StreamSource read = filter == null ? source : filteredSource(source.stream(), Filter.parse(filter));
+            StreamSource read = filter != null
+                    ? filteredSource(source.stream(), Filter.parse(filter))
+                    : selection != null ? thinnedSource(source.stream(), new Sieve(selection)) : source;
             if (catchesUp) {
                 read.markCatchingUp();
             }
@@ -658,8 +670,12 @@ public final class StreamReads implements Reads, Audits.Port {
         if (filter.usesHeaders() && stream.settings().isCollection()) {
             throw Filter.headersOfCollection("filter");
         }
+        return thinnedSource(stream, new Sieve(filter));
+    }
+
+    private StreamSource thinnedSource(LiveStream stream, Sieve sieve) {
         StreamSource source = source(stream, ports.searchWorkers());
-        source.thinBy(filter);
+        source.thinBy(sieve);
         return source;
     }
 

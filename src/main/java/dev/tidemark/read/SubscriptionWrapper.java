@@ -143,7 +143,7 @@ public abstract class SubscriptionWrapper implements Subscription, Subscriber {
 
     /** A subclass may call this itself only while {@link #isResuming}, because only then is a {@link #caughtUp} due. */
     @Override
-    public final void fellBehind(Cursor cursor) {
+    public void fellBehind(Cursor cursor) {
         if (isLive() || isResuming()) {
             progress = Progress.CATCHING_UP;
             subscriber.fellBehind(cursor);
@@ -203,7 +203,7 @@ public abstract class SubscriptionWrapper implements Subscription, Subscriber {
     }
 
     @Override
-    public final void resume() {
+    public void resume() {
         isPaused = false;
         if (inner != null) {
             inner.resume();

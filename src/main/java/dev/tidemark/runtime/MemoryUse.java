@@ -29,6 +29,8 @@ public enum MemoryUse {
     WAITING_TAKES(4),
     /** Subscriptions that share a connection. */
     SUBSCRIPTIONS(4),
+    /** The indexes of reads with {@code newest_by}. */
+    KEY_INDEXES(3),
     /** Commands of Redis clients that are queued in a transaction, or under way. Large ones of writers count as request bodies. */
     COMMANDS(4);
 

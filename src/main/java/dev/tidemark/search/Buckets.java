@@ -56,6 +56,15 @@ public final class Buckets {
         return all;
     }
 
+    int count() {
+        return events.length;
+    }
+
+    /** The index of the bucket that has a time, or of the nearest one. */
+    int nearest(long ms) {
+        return indexOf(Math.max(fromMs, Math.min(toMs - 1, ms)));
+    }
+
     /** The last position of the bucket that has a time. */
     Position endAt(long ms) {
         long startMs = fromMs + indexOf(ms) * stepMs;

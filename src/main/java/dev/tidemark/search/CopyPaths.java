@@ -6,11 +6,13 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import io.vertx.core.Future;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Explains why a filter for a source finds nothing in a collection, whose copies have the payload in {@code data}. */
@@ -39,14 +41,14 @@ public final class CopyPaths {
     /** The newest events may be notices, which don't look like copies. */
     private static final int SAMPLE_EVENTS = 10;
 
+    private static final Filter ANY_HEADER = Filter.parse("header('type')");
+
     private CopyPaths() {}
 
-    /** A hint if the stream is a collection, and no copy can have a path of the filter; otherwise null. Never fails. */
-    public static Future<@Nullable String> hint(Reads reads, StreamName name, Filter filter) {
-        String foreign = filter.firstNames()
-                .filter(first -> !MEMBERS.contains(first))
-                .findFirst()
-                .orElse(null);
+    /** A hint if the stream is a collection, and no copy can have one of some paths; otherwise null. Never fails. */
+    public static Future<@Nullable String> hint(Reads reads, StreamName name, Stream<String> firstNames) {
+        String foreign =
+                firstNames.filter(first -> !MEMBERS.contains(first)).findFirst().orElse(null);
         if (foreign == null || reads.collected(name, 0) == null) {
             return Future.succeededFuture();
         }
@@ -56,6 +58,23 @@ public final class CopyPaths {
                 .tail(name, SAMPLE_EVENTS, View.LIVE, 1 << 16)
                 .<@Nullable String>map(tail -> tail.events().stream().anyMatch(CopyPaths::hasCopy) ? hint : null)
                 .otherwiseEmpty();
+    }
+
+    /**
+     * Fails if the stream is a collection, in which {@code header()} would never find anything. Only its owner may know
+     * that, so this starts a read with such a filter. Other failures are left to the read itself.
+     *
+     * @param parameter the parameter that has {@code header()}; null if there is none
+     */
+    static Future<Void> refuseHeader(Reads reads, StreamName name, @Nullable String parameter) {
+        return parameter == null
+                ? Future.succeededFuture()
+                : reads.asStored()
+                        .scan(name, ReadRequest.newest(1, View.LIVE).thinnedBy(ANY_HEADER))
+                        .transform(tried ->
+                                tried.cause() instanceof Problem problem && problem.kind() == Problem.Kind.BAD_REQUEST
+                                        ? Future.failedFuture(Filter.headersOfCollection(parameter))
+                                        : Future.succeededFuture());
     }
 
     private static boolean hasCopy(Slice slice) {

@@ -1,6 +1,7 @@
 package dev.tidemark.search;
 
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
@@ -13,12 +14,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Returns only the matches of a scan that may have other events too, and counts them for the limit. */
 final class FilteredScan implements Reads.Scan {
     private final Search search;
     private final Reads.Scan thinned;
-    private final Sieve sieve;
+    private final @Nullable Sieve sieve;
     private final boolean descending;
 
     private long limit;
@@ -26,7 +28,8 @@ final class FilteredScan implements Reads.Scan {
     FilteredScan(Search search, Reads.Scan thinned, ReadRequest request) {
         this.search = search;
         this.thinned = thinned;
-        sieve = new Sieve(search.filter());
+        Filter filter = search.filter();
+        sieve = filter == null ? null : new Sieve(filter);
         descending = request.descending();
         limit = request.limit();
     }
@@ -34,6 +37,11 @@ final class FilteredScan implements Reads.Scan {
     @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax) {
         return thinned.next(eventsMax, Math.min(bytesMax, Search.SLICE_BYTES)).map(this::matches);
+    }
+
+    @Override
+    public String continuation(Cursor cursor) {
+        return thinned.continuation(cursor);
     }
 
     @Override
@@ -47,7 +55,8 @@ final class FilteredScan implements Reads.Scan {
     }
 
     private ReadPage matches(ReadPage checked) {
-        ReadPage page = checked.keeping(sieve.keep(checked.events()), sieve.takeIncomparable());
+        ReadPage page =
+                sieve == null ? checked : checked.keeping(sieve.keep(checked.events()), sieve.takeIncomparable());
         int count = Slice.count(page.events());
         search.metrics().count(count + page.skipped().events(), Math.min(count, limit));
         search.client().skipped(page.skipped().bytes());

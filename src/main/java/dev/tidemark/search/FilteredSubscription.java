@@ -1,24 +1,25 @@
 package dev.tidemark.search;
 
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadProblems;
-import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.SubscriptionWrapper;
 import dev.tidemark.read.TailAnswer;
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sits between a subscription and its subscriber, and passes on the events that match. The subscription advances as it
+ * Sits between a subscription and its subscriber, and passes on the events that the search wants. The subscription advances as it
  * does without a filter, so its cursor shows how far the stream was searched.
  *
  * <p>To begin with a tail, a search finds the oldest of the newest N matches. The subscription then begins just below
@@ -27,49 +28,48 @@ import org.jspecify.annotations.Nullable;
 final class FilteredSubscription extends SubscriptionWrapper {
     private final Search search;
     private final SieveCache sieves;
-    private final SieveCache.Entry sieve;
+    /** Null without a filter. */
+    private final SieveCache.@Nullable Entry sieve;
+
+    private final boolean wakes;
     private final Consumer<FoundTail> searched;
 
     /** Matches that may come while the subscription catches up, and aren't among the newest N; null if there are none. */
     private @Nullable OlderMatches older;
 
-    FilteredSubscription(Search search, SieveCache sieves, Subscriber subscriber, Consumer<FoundTail> searched) {
+    FilteredSubscription(
+            Search search, SieveCache sieves, Subscriber subscriber, Consumer<FoundTail> searched, boolean wakes) {
         super(subscriber);
+        this.wakes = wakes;
         this.searched = searched;
         this.search = search;
         this.sieves = sieves;
-        sieve = sieves.join(search);
+        Filter filter = search.filter();
+        sieve = filter == null ? null : sieves.join(search.name(), filter);
     }
 
     void start(SubscribeRequest request, long bytesMax) {
-        if (request.tail() <= 0 && search.filter().usesHeaders()) {
-            followUnlessRefused(request);
-            return;
-        }
         if (request.tail() <= 0) {
-            follow(request);
+            followUnlessRefused(request);
             return;
         }
         search.tail(request.tail(), request.view(), bytesMax)
                 .onComplete(found -> search.client().later(() -> found(request, found)));
     }
 
-    /**
-     * Starts a read first, without fetching a page. A collection's owner refuses {@code header()}, but sees only the filters of
-     * reads. The subscription handles all other failures itself.
-     */
     private void followUnlessRefused(SubscribeRequest request) {
-        ReadRequest trial = ReadRequest.newest(1, request.view());
-        search.reads()
-                .asStored()
-                .scan(search.name(), trial.thinnedBy(search.filter()))
-                .onComplete(tried -> search.client().later(() -> {
-                    if (tried.cause() instanceof Problem problem && problem.kind() == Problem.Kind.BAD_REQUEST) {
-                        closed(problem, NOWHERE);
-                    } else {
-                        follow(request);
-                    }
-                }));
+        Future<Void> checked = search.refuseHeaders();
+        if (checked.succeeded()) {
+            follow(request);
+            return;
+        }
+        checked.onComplete(tried -> search.client().later(() -> {
+            if (tried.cause() instanceof Problem problem) {
+                closed(problem, NOWHERE);
+            } else {
+                follow(request);
+            }
+        }));
     }
 
     private void found(SubscribeRequest request, AsyncResult<FoundTail> found) {
@@ -96,12 +96,15 @@ final class FilteredSubscription extends SubscriptionWrapper {
     }
 
     private void follow(SubscribeRequest request) {
-        attach(to -> search.reads().subscribe(search.name(), request, to));
+        NewestBy by = search.newestBy();
+        attach(to -> by == null
+                ? search.reads().subscribe(search.name(), request, to)
+                : new NewestSubscription(search, by, request, to, wakes));
     }
 
     @Override
     public void events(List<Slice> events) {
-        List<Slice> kept = sieve.keep(events, search.metrics());
+        List<Slice> kept = sieve == null ? events : sieve.keep(events, search.metrics());
         List<Slice> given = older == null ? kept : without(older, kept);
         if (!given.isEmpty()) {
             super.events(given);
@@ -136,6 +139,8 @@ final class FilteredSubscription extends SubscriptionWrapper {
 
     @Override
     protected void release() {
-        sieves.leave(search, sieve);
+        if (sieve != null) {
+            sieves.leave(sieve);
+        }
     }
 }

@@ -3,6 +3,7 @@ package dev.tidemark.search;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
@@ -96,22 +97,10 @@ final class FilteredTail {
     private Future<ReadPage> pages(ReadRequest request) {
         Promise<ReadPage> last = Promise.promise();
         search.scan(request)
-                .recover(failure -> Future.failedFuture(retryable(failure)))
+                .recover(failure -> Future.failedFuture(Search.retryable(search.name(), failure)))
                 .onSuccess(scan -> pull(scan, request.descending(), last))
                 .onFailure(last::fail);
         return last.future();
-    }
-
-    /**
-     * Turns a changed generation into a retryable failure. The client has sent no cursor, so a refusal of the search's
-     * own cursor would confuse it.
-     */
-    private Throwable retryable(Throwable failure) {
-        return failure instanceof Problem problem && problem.kind() == Problem.Kind.GENERATION_CHANGED
-                ? new Problem(
-                        Problem.Kind.UNAVAILABLE,
-                        "stream '" + search.name() + "' was made anew during the search; try again")
-                : failure;
     }
 
     /** @param descending false for the events that aren't final: all must be seen, because they come in any order */
@@ -125,7 +114,11 @@ final class FilteredTail {
                     room.need(keptBytes + search.memory().pageBytes(Search.SLICE_BYTES, scan.members()));
                     return scan.next(
                             Search.SLICE_EVENTS,
-                            descending ? Math.max(1, bytesMax - searchedBytes) : Search.SLICE_BYTES);
+                            descending
+                                    ? Math.max(
+                                            Math.min(bytesMax - searchedBytes, Search.SLICE_BYTES / 16),
+                                            (bytesMax - searchedBytes) / Skipped.DISCOUNT)
+                                    : Search.SLICE_BYTES);
                 })
                 .onFailure(last::fail)
                 .onSuccess(page -> search.client().later(() -> {
@@ -189,8 +182,8 @@ final class FilteredTail {
                         cursor,
                         end.seam()),
                 met,
-                // A client that continued from there would consider the result complete.
-                complete ? next : null,
+                // A client that continued from there would consider the result complete, or get a key again.
+                complete && search.newestBy() == null ? next : null,
                 searchedEvents,
                 incomparable,
                 older,

@@ -1,7 +1,9 @@
 package dev.tidemark.search;
 
 import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.filter.Skipped;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -12,14 +14,26 @@ import dev.tidemark.read.View;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of one client in one stream, with one filter. A filter changes which events are returned, and never ids,
- * cursors, order or gaps. A cursor shows how far the stream was searched. Used on the client's event loop.
+ * The reads of one client in one stream, with a filter, {@code newest_by} or both. These change which events are returned, and never
+ * ids, cursors, order or gaps. A cursor shows how far the stream was searched. Used on the client's event loop.
+ *
+ * @param filter applies to the events that {@code newestBy} leaves
  */
 public record Search(
-        Reads reads, StreamName name, Filter filter, Client client, SearchMetrics metrics, ClientMemory memory) {
+        Reads reads,
+        StreamName name,
+        @Nullable Filter filter,
+        @Nullable NewestBy newestBy,
+        Client client,
+        SearchMetrics metrics,
+        ClientMemory memory) {
     /** Most bytes of JSON that are filtered in one time slice of an event loop, besides one event. */
     static final int SLICE_BYTES = 256 << 10;
 
@@ -39,11 +53,55 @@ public record Search(
 
     /**
      * Starts a read whose limit counts matches. The sizes that {@link Reads.Scan#next} takes count events that don't
-     * match too, so a page may be empty. A rising read of the archive searches up to {@link Skipped#DISCOUNT} times as
+     * match too, so a page may be empty. A read of the archive searches up to {@link Skipped#DISCOUNT} times as
      * many bytes.
      */
     public Future<Reads.Scan> scan(ReadRequest request) {
-        return reads.scan(name, request.thinnedBy(filter)).map(thinned -> new FilteredScan(this, thinned, request));
+        Future<Reads.Scan> thinned = newestBy == null
+                ? reads.scan(name, request.thinnedBy(Objects.requireNonNull(filter)))
+                : refuseHeaders().compose(v -> NewestScan.start(reads, name, newestBy, request));
+        return thinned.map(scan -> new FilteredScan(this, scan, request));
+    }
+
+    /** Fails if the search has {@code header()}, and the stream is a collection. */
+    Future<Void> refuseHeaders() {
+        return CopyPaths.refuseHeader(
+                reads,
+                name,
+                filter != null && filter.usesHeaders()
+                        ? "filter"
+                        : keys().filter(KeyPath::isHeader)
+                                .map(key -> NewestBy.PARAMETER)
+                                .orElse(null));
+    }
+
+    /** See {@link CopyPaths#hint}. */
+    public Future<@Nullable String> hint() {
+        return CopyPaths.hint(
+                reads,
+                name,
+                Stream.concat(
+                        Stream.ofNullable(filter).flatMap(Filter::firstNames),
+                        keys().stream().flatMap(KeyPath::firstNames)));
+    }
+
+    private Optional<KeyPath> keys() {
+        return Optional.ofNullable(newestBy).map(by -> KeyPath.parse(by.path()));
+    }
+
+    /**
+     * Turns a changed generation into a retryable failure. The client hasn't sent the cursor, so a refusal of the search's
+     * own cursor would confuse it.
+     */
+    static Throwable retryable(StreamName name, Throwable failure) {
+        return failure instanceof Problem problem && problem.kind() == Problem.Kind.GENERATION_CHANGED
+                ? madeAnew(name)
+                : failure;
+    }
+
+    static Problem madeAnew(StreamName name) {
+        return new Problem(
+                Problem.Kind.UNAVAILABLE, "stream '" + name + "' was made anew during the search; try again");
     }
 
     /**
@@ -60,14 +118,16 @@ public record Search(
     /**
      * @param bytesMax as for {@link #tail}, if the request begins with one
      * @param searched see {@link SearchSubscriber#searched}
+     * @param isLive true if the subscriber has caught up before, and only wakes
      */
     public Subscription subscribe(
             SubscribeRequest request,
             long bytesMax,
             SieveCache sieves,
             Subscriber subscriber,
-            Consumer<FoundTail> searched) {
-        FilteredSubscription subscription = new FilteredSubscription(this, sieves, subscriber, searched);
+            Consumer<FoundTail> searched,
+            boolean isLive) {
+        FilteredSubscription subscription = new FilteredSubscription(this, sieves, subscriber, searched, isLive);
         subscription.start(request, bytesMax);
         return subscription;
     }

@@ -19,12 +19,14 @@ public final class SieveCache {
 
     /** The sieve of one filter in one stream, with its last result. */
     static final class Entry {
+        private final Key key;
         private final Sieve sieve;
         private int followers;
         private List<Slice> searched = List.of();
         private List<Slice> kept = List.of();
 
-        private Entry(Filter filter) {
+        private Entry(Key key, Filter filter) {
+            this.key = key;
             sieve = new Sieve(filter);
         }
 
@@ -39,20 +41,16 @@ public final class SieveCache {
         }
     }
 
-    Entry join(Search search) {
-        Entry entry = sieves.computeIfAbsent(key(search), first -> new Entry(search.filter()));
+    Entry join(StreamName name, Filter filter) {
+        Entry entry = sieves.computeIfAbsent(new Key(name, filter.text()), key -> new Entry(key, filter));
         entry.followers++;
         return entry;
     }
 
-    void leave(Search search, Entry entry) {
+    void leave(Entry entry) {
         if (--entry.followers == 0) {
-            sieves.remove(key(search));
+            sieves.remove(entry.key);
         }
-    }
-
-    private static Key key(Search search) {
-        return new Key(search.name(), search.filter().text());
     }
 
     /** Forgets the last results, which hold on to chunks. */

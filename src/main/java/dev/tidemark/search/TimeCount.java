@@ -70,26 +70,39 @@ public final class TimeCount {
             @Nullable Long toMs,
             int most,
             long nowMs) {
-        return reads.seam(name).compose(seam -> {
-            Buckets buckets = bucketsFor(name, seam, fromMs, toMs, most);
-            if (buckets.fromMs() == buckets.toMs()) {
-                return Future.succeededFuture(buckets);
-            }
-            TimeCount count = new TimeCount(reads, name, client, seam.generation(), buckets);
-            return FutureIds.hideFromMs(reads, name, seam, Math.min(buckets.toMs(), nowMs), nowMs)
-                    .compose(hiddenMs -> {
-                        if (hiddenMs != Long.MAX_VALUE && buckets.fromMs() <= nowMs) {
-                            buckets.markIncomplete(Position.before(hiddenMs), Position.before(nowMs));
-                        }
-                        return Backfill.spoils(reads, name, seam, fromMs, toMs);
-                    })
-                    .compose(isSpoiled -> {
-                        if (isSpoiled) {
-                            buckets.markIncomplete(Position.before(buckets.fromMs()), Position.before(buckets.toMs()));
-                        }
-                        return fromMs == null ? count.checkLossesBefore().compose(v -> count.count()) : count.count();
-                    });
-        });
+        return reads.seam(name)
+                .compose(seam -> emptyBuckets(reads, name, seam, fromMs, toMs, most, nowMs)
+                        .compose(buckets -> {
+                            if (buckets.count() == 0) {
+                                return Future.succeededFuture(buckets);
+                            }
+                            TimeCount count = new TimeCount(reads, name, client, seam.generation(), buckets);
+                            return fromMs == null
+                                    ? count.checkLossesBefore().compose(v -> count.count())
+                                    : count.count();
+                        }));
+    }
+
+    /** The buckets of a request. Those whose times can't select the right events are marked as incomplete. */
+    static Future<Buckets> emptyBuckets(
+            Reads reads, StreamName name, Seam seam, @Nullable Long fromMs, @Nullable Long toMs, int most, long nowMs) {
+        Buckets buckets = bucketsFor(name, seam, fromMs, toMs, most);
+        if (buckets.count() == 0) {
+            return Future.succeededFuture(buckets);
+        }
+        return FutureIds.hideFromMs(reads, name, seam, Math.min(buckets.toMs(), nowMs), nowMs)
+                .compose(hiddenMs -> {
+                    if (hiddenMs != Long.MAX_VALUE && buckets.fromMs() <= nowMs) {
+                        buckets.markIncomplete(Position.before(hiddenMs), Position.before(nowMs));
+                    }
+                    return Backfill.spoils(reads, name, seam, fromMs, toMs);
+                })
+                .map(isSpoiled -> {
+                    if (isSpoiled) {
+                        buckets.markIncomplete(Position.before(buckets.fromMs()), Position.before(buckets.toMs()));
+                    }
+                    return buckets;
+                });
     }
 
     private static Buckets bucketsFor(

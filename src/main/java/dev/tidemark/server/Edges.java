@@ -24,6 +24,7 @@ import dev.tidemark.resp.command.WritePorts;
 import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.search.KeyIndexes;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.EdgeSettings;
@@ -71,6 +72,7 @@ final class Edges {
     private final ConnectionMemory waiting;
 
     private final ClientLimits limits;
+    private final KeyIndexes keyIndexes;
     private final RefusalLog refusals;
     private final PortWarnings respWarnings;
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
@@ -93,6 +95,7 @@ final class Edges {
                 configuration.get(ConfigurationKey.LIMITS_BYTES_PER_SECOND),
                 new FilterLimit(configuration.get(ConfigurationKey.LIMITS_FILTERS)),
                 clock);
+        keyIndexes = KeyIndexes.of(vertx, clients, clock);
         refusals = new RefusalLog(clock, (ms, task) -> vertx.setTimer(ms, id -> task.run()));
         respWarnings = new PortWarnings(clock);
 
@@ -197,8 +200,8 @@ final class Edges {
         BodyMemory bodies = new BodyMemory(settings.bodiesBytesMax(), clock);
         List<Future<String>> deployments = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            HttpEdge edge =
-                    new HttpEdge(vertx, backend, forwarder, options, bodies, connections, access, limits, clock);
+            HttpEdge edge = new HttpEdge(
+                    vertx, backend, forwarder, options, bodies, connections, access, limits, keyIndexes, clock);
             edges.add(edge);
             deployments.add(vertx.deployVerticle(edge, new DeploymentOptions()));
         }

@@ -2,6 +2,7 @@ package dev.tidemark.spread;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Selection;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
@@ -29,6 +30,7 @@ import dev.tidemark.spread.merge.SpreadTail;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -68,11 +70,18 @@ public final class SpreadReads implements Reads, FoldRequests {
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
+        return range(name, request, () -> whole.scan(name, request));
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, ReadRequest request, Selection selection) {
+        return range(name, request, () -> whole.scan(name, request, selection));
+    }
+
+    private Future<Scan> range(StreamName name, ReadRequest request, Supplier<Future<Scan>> unspread) {
         // A cursor of another generation may mean that this node's hint is outdated, so the members are asked first.
         return map.either(
-                name,
-                () -> whole.scan(name, request),
-                stream -> SpreadRange.start(stream, request, () -> bounds(stream.spread, request)));
+                name, unspread, stream -> SpreadRange.start(stream, request, () -> bounds(stream.spread, request)));
     }
 
     /** Also checks the filter, which no member sees before the first page. */

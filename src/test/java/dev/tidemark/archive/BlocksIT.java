@@ -631,6 +631,7 @@ class BlocksIT {
             ArchivePage whole, Filter filter, Function<Sieve, ArchivePage> read, String where) {
         Sieve sieve = new Sieve(filter);
         ArchivePage thinned = read.apply(sieve);
+        long unused = sieve.keepPage(thinned.events().count());
         assertEquals(matchesAndEnds(whole, filter), matchesAndEnds(thinned, filter), where);
         assertEquals(whole.gaps(), thinned.gaps(), where);
         assertEquals(whole.more(), thinned.more(), where);

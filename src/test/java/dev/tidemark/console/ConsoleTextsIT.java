@@ -89,7 +89,7 @@ class ConsoleTextsIT {
     private static boolean matches(String filter, String payload) {
         byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
         String type = filter.startsWith("@") ? "application/json" : "text/plain";
-        return new Sieve(Filter.parse(filter)).passes(type, bytes, 0, bytes.length);
+        return new Sieve(Filter.parse(filter)).passes(0, 0, type, bytes, 0, bytes.length);
     }
 
     @Test

@@ -141,8 +141,8 @@ final class SimulatedSearcher {
             following = new Following(reads);
             SubscribeRequest request =
                     new SubscribeRequest(null, 1 + random.nextInt(3), View.LIVE, false, SubscribeRequest.Slow.ARCHIVE);
-            following.subscription =
-                    search(stream, reads).subscribe(request, 1 << 20, new SieveCache(), following, following::searched);
+            following.subscription = search(stream, reads)
+                    .subscribe(request, 1 << 20, new SieveCache(), following, following::searched, false);
             loop.drain();
             following.greetedAtOnce = following.found != null;
         }

@@ -20,6 +20,7 @@ import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.search.KeyIndexes;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
@@ -170,6 +171,7 @@ final class EdgeFixture implements AutoCloseable {
                 new Connections(connectionsMax, memory(), new RefusalLog(Clock.system(), (ms, task) -> {})),
                 access.apply(vertx),
                 new ClientLimits(1_000, ClientLimits.NONE, new FilterLimit(FilterLimit.DEFAULT), Clock.system()),
+                KeyIndexes.of(vertx, clientMemory, clock),
                 clock);
     }
 

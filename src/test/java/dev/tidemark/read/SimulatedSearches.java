@@ -205,7 +205,7 @@ final class SimulatedSearches {
                 new SubscribeRequest(n < 0 ? "earliest" : null, n, View.LIVE, false, SubscribeRequest.Slow.ARCHIVE);
         Position asked = newest();
         Subscription subscription =
-                search.subscribe(request, 1 + random.nextInt(6_000), sieves, recorder, recorder::searched);
+                search.subscribe(request, 1 + random.nextInt(6_000), sieves, recorder, recorder::searched, false);
         subscriptions.add(subscription);
         checks.add(() -> {
             if (recorder.problem != null) {

@@ -26,6 +26,7 @@ public final class Searches {
             @Override
             public void skipped(long bytes) {}
         };
-        return new Search(reads, name, Filter.parse(filter), client, new SearchMetrics(), ClientMemory.unlimited());
+        return new Search(
+                reads, name, Filter.parse(filter), null, client, new SearchMetrics(), ClientMemory.unlimited());
     }
 }

@@ -185,6 +185,7 @@ record Readers(World world, Site site) {
                 backend.reads(),
                 stream.kind.stream,
                 Filter.parse(History.FILTER),
+                null,
                 client,
                 new SearchMetrics(),
                 site.processes.stream()

@@ -86,14 +86,13 @@ final class ArchiveRead {
         if (!end.isAfter(from)) {
             return empty(generation, stripe);
         }
-        PageStart start = new PageStart(end, from, eventsMax, bytesMax);
-        search(start, end);
-        Position first = start.first();
-        // The search has counted the page's events and bytes, so the forward read can size its buffers.
-        eventsAtFirst = start.events;
-        slabAtFirst = (int) Math.min(SLAB_AT_FIRST, start.bytes + start.bytes / 4);
-        ArchivePage page = forward(first.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve);
-        return new ArchivePage(page.events(), page.gaps(), start.hasMore());
+        return PageStart.page(
+                end, from, eventsMax, bytesMax, sieve, start -> search(start, end), (start, events, bytes) -> {
+                    // The search has counted the page's events and bytes, so the forward read can size its buffers.
+                    eventsAtFirst = start.events;
+                    slabAtFirst = (int) Math.min(SLAB_AT_FIRST, start.bytes + start.bytes / 4);
+                    return forward(start.first().previous(), end.previous(), events, bytes, sieve);
+                });
     }
 
     /**

@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,10 @@ public final class ForwardPage {
         this.losses = losses;
         this.sieve = sieve;
         seen = after;
+        if (sieve != null) {
+            // An earlier attempt at this page may have failed.
+            sieve.discardPage();
+        }
     }
 
     /** True if nothing more belongs to the page. */
@@ -111,7 +116,7 @@ public final class ForwardPage {
     @CanIgnoreReturnValue
     public boolean take(Excerpt excerpt, boolean oldest) {
         int before = events.count();
-        Block block = excerpt.block();
+        Block block = excerpt.lentBlock();
         if (block != null) {
             if (block.last().isAfter(seen)) {
                 if (hole) {
@@ -160,11 +165,13 @@ public final class ForwardPage {
         if (done || (block.first().isAfter(seen) && !hasRoom())) {
             return;
         }
-        BlockRows rows = excerpt.rows(block);
         if (sieve != null) {
-            sift(rows, sieve);
+            if (!passesOver(block, sieve)) {
+                Excerpt.inflate(block, rows -> sift(rows, sieve));
+            }
             return;
         }
+        BlockRows rows = excerpt.rows(Objects.requireNonNull(excerpt.block()));
         for (int i = rows.firstAfter(seen); i < rows.count() && !done; i++) {
             Position id = rows.id(i);
             if (id.isAfter(limit)) {
@@ -175,6 +182,26 @@ public final class ForwardPage {
                 seen = id;
             }
         }
+    }
+
+    /**
+     * Leaves out a block without decompressing it, if none of its events is wanted. A page must still begin and end with
+     * an event. Such a block costs little, so it counts as a fraction of its size.
+     */
+    private boolean passesOver(Block block, Sieve by) {
+        long weight = block.inflatedBytes() / Skipped.DISCOUNT;
+        long discounted = weight / Skipped.DISCOUNT;
+        if (events.isEmpty()
+                || bytes + discounted >= bytesMax
+                || !block.first().isAfter(seen)
+                || !block.last().isBefore(limit)
+                || by.mayPass(block.first(), block.last())) {
+            return false;
+        }
+        bytes += discounted;
+        by.skip(block.count(), weight);
+        seen = block.last();
+        return true;
     }
 
     /**

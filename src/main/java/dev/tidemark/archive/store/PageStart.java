@@ -4,9 +4,12 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
+import dev.tidemark.event.filter.Sieve;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +24,8 @@ public final class PageStart {
     private final Position before;
     private final Position from;
     private final int eventsMax;
-    private final int bytesMax;
+    private final long bytesMax;
+    private final boolean takesWholeBlocks;
     private final List<Candidate> group = new ArrayList<>();
 
     /** The size of the page so far. */
@@ -29,6 +33,8 @@ public final class PageStart {
 
     long bytes;
     private Position first;
+
+    /** True if events of the range lie before the page. */
     private boolean more;
 
     /**
@@ -38,15 +44,50 @@ public final class PageStart {
     private record Candidate(
             Position id, long weight, @Nullable Block block) {}
 
+    /** Reads the events of an archive or its copy upwards, as {@link ArchiveReader#read} does. */
+    @FunctionalInterface
+    public interface Forward {
+        ArchivePage read(PageStart start, int eventsMax, int bytesMax);
+    }
+
     /**
+     * Reads a reverse page: searches for its start, and reads forward from there.
+     *
+     * <p>A sieve usually leaves out most events. So its page first tries to cover as much as a rising one, in whole
+     * blocks, which the search needn't decompress. Only if too many events pass is the page read again.
+     *
      * @param before end of the range, exclusive
      * @param from start of the range, inclusive
+     * @param search supplies the groups of excerpts
      */
-    public PageStart(Position before, Position from, int eventsMax, int bytesMax) {
+    public static ArchivePage page(
+            Position before,
+            Position from,
+            int eventsMax,
+            int bytesMax,
+            @Nullable Sieve sieve,
+            Consumer<PageStart> search,
+            Forward forward) {
+        if (sieve != null && bytesMax >= Block.KEPT_BYTES_MIN && sieve.wasSparse()) {
+            PageStart wide = new PageStart(before, from, Integer.MAX_VALUE, (long) bytesMax * Skipped.DISCOUNT, true);
+            search.accept(wide);
+            ArchivePage page = forward.read(wide, eventsMax, (int) Math.min(Integer.MAX_VALUE, 2L * bytesMax));
+            if (!page.more()) {
+                return new ArchivePage(page.events(), page.gaps(), wide.more);
+            }
+        }
+        PageStart start = new PageStart(before, from, eventsMax, bytesMax, false);
+        search.accept(start);
+        ArchivePage page = forward.read(start, Integer.MAX_VALUE, Integer.MAX_VALUE);
+        return new ArchivePage(page.events(), page.gaps(), start.more);
+    }
+
+    private PageStart(Position before, Position from, int eventsMax, long bytesMax, boolean takesWholeBlocks) {
         this.before = before;
         this.from = from;
         this.eventsMax = eventsMax;
         this.bytesMax = bytesMax;
+        this.takesWholeBlocks = takesWholeBlocks;
         first = from;
     }
 
@@ -60,11 +101,6 @@ public final class PageStart {
      */
     public Position first() {
         return isFull() ? first : from;
-    }
-
-    /** True if events of the range lie before the page. */
-    public boolean hasMore() {
-        return more;
     }
 
     /** Adds the next excerpt of the present group, in rising order. */
@@ -106,6 +142,9 @@ public final class PageStart {
         // decompressed. The weight 1 only says that this is an event.
         if (isFull() || block.last().isBefore(from)) {
             return take(block.last(), 1);
+        }
+        if (takesWholeBlocks && !block.first().isBefore(from)) {
+            return take(block.first(), block.inflatedBytes());
         }
         BlockRows rows = Excerpt.inflate(block);
         for (int i = rows.count() - 1; i >= 0; i--) {

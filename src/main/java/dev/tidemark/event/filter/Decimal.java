@@ -1,11 +1,20 @@
 package dev.tidemark.event.filter;
 
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.MathContext;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
 /** Compares the texts of numbers exactly, in linear time. An instance holds offsets into one text, and is reused for the next. */
 final class Decimal {
     /** Most digits of a literal's exponent. A payload's may be longer: it is then beyond all of these, whatever its digits. */
     static final int EXPONENT_DIGITS_MAX = 15;
 
     private static final long EXPONENT_MAX = 100_000_000_000_000_000L;
+
+    private static final int MAGNITUDE_MAX = 400;
+    private static final int LONG_DIGITS_MAX = 18;
 
     /** -1, 0 or 1. */
     private int sign;
@@ -46,6 +55,29 @@ final class Decimal {
         }
         magnitude += text[end + 1] == '-' ? -exponent : exponent;
         return true;
+    }
+
+    /** The number that was read from a text, in linear time. Null if it lies beyond the range of a double. */
+    @Nullable
+    BigDecimal value(byte[] text, MathContext precision) {
+        if (sign == 0 || Math.abs(magnitude) > MAGNITUDE_MAX) {
+            return sign == 0 ? BigDecimal.ZERO : null;
+        }
+        if (end - first <= LONG_DIGITS_MAX) {
+            long unscaled = 0;
+            int digits = 0;
+            for (int at = first; at < end; at++) {
+                if (text[at] != '.') {
+                    unscaled = unscaled * 10 + text[at] - '0';
+                    digits++;
+                }
+            }
+            return BigDecimal.valueOf(sign * unscaled, (int) (digits - magnitude));
+        }
+        int length = Math.min(end - first, 2 * precision.getPrecision());
+        String digits = new String(text, first, length, StandardCharsets.US_ASCII).replace(".", "");
+        return new BigDecimal(
+                new BigInteger(sign < 0 ? "-" + digits : digits), (int) (digits.length() - magnitude), precision);
     }
 
     /** Compares with another number. Each comes with the text that it has read. */

@@ -29,7 +29,7 @@ public final class FieldPairs {
     }
 
     /** {@link #typeIn} for an event of a chunk. */
-    static String typeOf(Chunk chunk, int index) {
+    public static String typeOf(Chunk chunk, int index) {
         return typeIn(chunk.generation(), chunk.type(index));
     }
 

@@ -1,8 +1,6 @@
 package dev.tidemark.event.filter;
 
 import dev.tidemark.event.id.Problem;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.stream.Stream;
 
 /** A condition on an event's payload and headers. A filter never fails on an event. Immutable. */
@@ -42,7 +40,7 @@ public final class Filter {
 
     /** The names with which the filter's paths begin, such as {@code a} for {@code @.a.b}. */
     public Stream<String> firstNames() {
-        return Arrays.stream(paths.byName).map(step -> new String(step.name, StandardCharsets.UTF_8));
+        return paths.names();
     }
 
     /** The refusal of {@code header()} on a collection, where it would never find anything. */

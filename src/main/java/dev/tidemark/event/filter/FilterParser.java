@@ -32,7 +32,7 @@ public final class FilterParser {
 
     private final String source;
     private final FilterText text;
-    private final PathTree root = new PathTree();
+    private final PathTree root;
 
     private int conditions;
     private int depth;
@@ -58,24 +58,43 @@ public final class FilterParser {
     }
 
     FilterParser(String source) {
-        this(source, false);
+        this(source, new PathTree());
     }
 
-    private FilterParser(String source, boolean isKey) {
+    /** @param root gets the paths; several parsers may share it */
+    FilterParser(String source, PathTree root) {
+        this(source, root, "filter", null);
+    }
+
+    private FilterParser(String source, PathTree root, String parameter, @Nullable String example) {
         this.source = source;
-        text = new FilterText(source, isKey);
+        this.root = root;
+        text = new FilterText(source, parameter, example);
     }
 
-    /** Parses a text that is one path. */
-    static KeyPath keyPath(String source) {
-        FilterParser parser = new FilterParser(source, true);
-        parser.checkCharacters();
-        Operand path = parser.seesPath() ? parser.term(false).operand : null;
-        if (path == null || !parser.text.isAtEnd()) {
-            throw parser.text.wrong("a key is one path, which begins with '@', or one header", KeyPath.EXAMPLE);
+    /** Parses a text that is one path or header, and adds it to a tree. */
+    static Operand key(String parameter, String source, PathTree root) {
+        FilterParser parser = new FilterParser(source, root, parameter, KeyPath.EXAMPLE);
+        return parser.alone(parser.seesPath(), "a key is one path, which begins with '@', or one header");
+    }
+
+    /** Parses a text that is one path or {@code number(…)}, and adds it to a tree. */
+    static Operand value(String parameter, String source, PathTree root) {
+        FilterParser parser = new FilterParser(source, root, parameter, "@.ms or number(@.price)");
+        return parser.alone(
+                parser.text.sees("@") || parser.text.sees("number("),
+                "a value is one path, which begins with '@', or number(…) of a path or a header");
+    }
+
+    private Operand alone(boolean beginsRight, String rule) {
+        checkCharacters();
+        Operand operand = beginsRight ? term(false).operand : null;
+        text.skipSpace();
+        if (operand == null || !text.isAtEnd()) {
+            throw text.wrong(rule, EXAMPLE);
         }
-        parser.root.numberFrom(0);
-        return new KeyPath(source, parser.root, path);
+        root.numberFrom(0);
+        return operand;
     }
 
     /** Like {@link #filter}, but also refuses the mistakes that stored filters may have. */

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the tokens of a filter: signs, names, strings and numbers. Creates the errors, which name a position in the text. */
 final class FilterText {
@@ -19,11 +20,16 @@ final class FilterText {
 
     private final String text;
 
-    private final boolean isKey;
+    private final String parameter;
+    private final @Nullable String ownExample;
 
-    /** @param isKey true if the text is a {@link KeyPath} */
-    FilterText(String text, boolean isKey) {
-        this.isKey = isKey;
+    /**
+     * @param parameter the name of the text in errors
+     * @param ownExample replaces the examples of filters in errors; null for a filter
+     */
+    FilterText(String text, String parameter, @Nullable String ownExample) {
+        this.parameter = parameter;
+        this.ownExample = ownExample;
         this.text = text;
     }
 
@@ -37,11 +43,10 @@ final class FilterText {
         String place = index == text.length()
                 ? "at its end (character " + position + ")"
                 : "at character " + position + " ('" + Problem.quote(text.substring(index)) + "')";
-        String subject = isKey ? KeyPath.SETTING : "filter";
         return Problem.badParameter(
-                        subject,
-                        "the " + subject + " is wrong " + place + ": " + cause + "; for example: "
-                                + (isKey ? KeyPath.EXAMPLE : example))
+                        parameter,
+                        "the " + parameter + " is wrong " + place + ": " + cause + "; for example: "
+                                + (ownExample == null ? example : ownExample))
                 .with("position", position);
     }
 

@@ -1,10 +1,11 @@
 package dev.tidemark.event.filter;
 
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,27 +23,33 @@ public final class KeyPath {
     private final String text;
     private final Condition.Operand path;
     private final Payload payload;
-    private final MessageDigest digest;
+    private final MessageDigest digest = Key.sha256();
 
-    KeyPath(String text, PathTree root, Condition.Operand path) {
+    private KeyPath(String text, PathTree root, Condition.Operand path) {
         this.text = text;
         this.path = path;
         payload = new Payload(root);
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
     }
 
     /** @throws dev.tidemark.event.id.Problem bad request, with the position, the cause and an example */
     public static KeyPath parse(String text) {
-        return FilterParser.keyPath(text);
+        return parse(SETTING, text);
+    }
+
+    /** Like {@link #parse(String)}, for a request's parameter, which errors name. */
+    public static KeyPath parse(String parameter, String text) {
+        PathTree root = new PathTree();
+        return new KeyPath(text, root, FilterParser.key(parameter, text, root));
     }
 
     /** The path as it was written. */
     public String text() {
         return text;
+    }
+
+    /** See {@link Filter#firstNames}. */
+    public Stream<String> firstNames() {
+        return payload.firstNames();
     }
 
     /** True for {@code header()}. */
@@ -70,6 +77,17 @@ public final class KeyPath {
                         value.bytes, value.from, Math.min(bytesMax, value.to - value.from), StandardCharsets.UTF_8);
         payload.unload();
         return found;
+    }
+
+    /** The key of a payload, which is {@code length} bytes of {@code source}, without collisions. Null if there is none. */
+    public @Nullable Key exactKey(String type, byte[] source, int from, int length) {
+        if (ReservedType.is(type)) {
+            return null;
+        }
+        payload.load(type, source, from, from + length);
+        Key key = Key.of(path.in(payload), digest);
+        payload.unload();
+        return key;
     }
 
     /** The key of an event. */

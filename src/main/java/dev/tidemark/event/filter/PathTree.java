@@ -1,7 +1,9 @@
 package dev.tidemark.event.filter;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A step of the paths of one filter, and the steps that follow it. Only the parser changes a tree. */
 final class PathTree {
@@ -57,6 +59,11 @@ final class PathTree {
         PathTree[] more = Arrays.copyOf(steps, steps.length + 1);
         more[steps.length] = step;
         return more;
+    }
+
+    /** The names of the steps that follow this one. */
+    Stream<String> names() {
+        return Arrays.stream(byName).map(step -> new String(step.name, StandardCharsets.UTF_8));
     }
 
     /** Numbers the steps, once all are there. */

@@ -2,6 +2,7 @@ package dev.tidemark.event.filter;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.chunk.ByteScan;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,11 @@ final class Payload {
         this.root = root;
         starts = new int[root.end];
         ends = new int[root.end];
+    }
+
+    /** See {@link Filter#firstNames}. */
+    Stream<String> firstNames() {
+        return root.names();
     }
 
     void load(String ofType, byte[] source, int start, int end) {

@@ -1,45 +1,66 @@
 package dev.tidemark.event.filter;
 
-import dev.tidemark.event.Finish;
-import dev.tidemark.event.ReservedType;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Applies a {@link Filter} to many events, without garbage for each. One thread at a time. */
+/** Applies a {@link Filter} or another {@link Selection} to many events, without garbage for each. One thread at a time. */
 public final class Sieve {
-    private final Condition condition;
-    private final Payload payload;
+    private final Selection selection;
 
+    /** Erased events pass unseen, so that nothing is collected from their payloads. */
+    private Erasure erasure = Erasure.NONE;
+
+    /** The events that were left out of the pages that the reader gets. */
+    private Skipped kept = Skipped.NONE;
+
+    private boolean wasSparse = true;
+
+    // The counts of the page that the archive is reading.
     private long skippedEvents;
     private long skippedBytes;
     private long incomparable;
 
     public Sieve(Filter filter) {
-        condition = filter.condition;
-        payload = new Payload(filter.paths);
+        this(new FilterSelection(filter));
     }
 
-    /** True if the payload, {@code length} bytes of {@code source}, matches. A finish and a notice pass every filter, and a blank none. */
-    public boolean passes(String type, byte[] source, int from, int length) {
-        if (Finish.is(type) || ReservedType.isNotice(type)) {
+    public Sieve(Selection selection) {
+        this.selection = selection;
+    }
+
+    /** Lets the erased events pass, which the reader then replaces. */
+    public void passErased(Erasure current) {
+        erasure = current;
+    }
+
+    /** True if an event is selected. See {@link Selection#wants}. */
+    public boolean passes(long ms, long seq, String type, byte[] source, int from, int length) {
+        if (!erasure.isEmpty() && erasure.covers(new Position(ms, seq), type, source, from, length)) {
             return true;
         }
-        if (ReservedType.isErased(type)) {
-            return false;
-        }
-        payload.load(type, source, from, from + length);
-        boolean passes = condition.holds(payload);
-        payload.unload();
-        incomparable += !passes && payload.incomparable ? 1 : 0;
+        boolean passes = selection.wants(ms, seq, type, source, from, length);
+        incomparable += !passes && selection.wasIncomparable() ? 1 : 0;
         return passes;
     }
 
-    /** True if an event of a chunk matches. */
+    /** True if an event of a chunk is selected. */
     public boolean passes(Chunk chunk, int index) {
         return passes(
-                FieldPairs.typeOf(chunk, index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index));
+                chunk.ms(index),
+                chunk.seq(index),
+                FieldPairs.typeOf(chunk, index),
+                chunk.slab(),
+                chunk.payloadStart(index),
+                chunk.payloadLength(index));
+    }
+
+    /** See {@link Selection#mayWant}. */
+    public boolean mayPass(Position first, Position last) {
+        return selection.mayWant(first, last);
     }
 
     /** The runs of events that match; the same list if all do. */
@@ -86,9 +107,31 @@ public final class Sieve {
         skippedBytes += bytes;
     }
 
-    /** Bytes that were counted since the last {@link #takeSkipped}. */
-    public long skippedBytes() {
-        return skippedBytes;
+    /** True unless more than a small part of the last page that was kept has passed. */
+    public boolean wasSparse() {
+        return wasSparse;
+    }
+
+    /**
+     * Confirms that the reader gets the page that was sifted last. Returns the bytes that were left out of it.
+     *
+     * @param passed number of the page's events
+     */
+    public long keepPage(int passed) {
+        wasSparse = passed <= skippedEvents / Skipped.DISCOUNT;
+        long bytes = skippedBytes;
+        kept = kept.plus(new Skipped(skippedEvents, skippedBytes, incomparable));
+        selection.keep();
+        discardPage();
+        return bytes;
+    }
+
+    /** Forgets all that was sifted since {@link #keepPage}. */
+    public void discardPage() {
+        skippedEvents = 0;
+        skippedBytes = 0;
+        incomparable = 0;
+        selection.discard();
     }
 
     /** The {@link Skipped#incomparable} among the events that haven't passed since the last call. */
@@ -98,11 +141,10 @@ public final class Sieve {
         return taken;
     }
 
-    /** The events that were counted since the last call. */
+    /** The events that were left out of the pages that were kept since the last call. */
     public Skipped takeSkipped() {
-        Skipped skipped = new Skipped(skippedEvents, skippedBytes, takeIncomparable());
-        skippedEvents = 0;
-        skippedBytes = 0;
+        Skipped skipped = kept;
+        kept = Skipped.NONE;
         return skipped;
     }
 }

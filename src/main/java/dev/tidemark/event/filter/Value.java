@@ -1,6 +1,8 @@
 package dev.tidemark.event.filter;
 
 import dev.tidemark.event.chunk.ByteScan;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +65,16 @@ final class Value {
 
     boolean isAbsent() {
         return kind == Kind.MISSING;
+    }
+
+    boolean isNull() {
+        return kind == Kind.NULL;
+    }
+
+    /** See {@link Decimal#value}. Null for any other kind. */
+    @Nullable
+    BigDecimal asNumber(MathContext precision) {
+        return kind == Kind.NUMBER ? number.value(bytes, precision) : null;
     }
 
     boolean isArray() {

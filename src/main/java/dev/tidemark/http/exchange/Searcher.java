@@ -3,8 +3,13 @@ package dev.tidemark.http.exchange;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.Reads;
+import dev.tidemark.search.KeyIndexes;
+import dev.tidemark.search.NewestBy;
+import dev.tidemark.search.ScanCount;
 import dev.tidemark.search.Search;
+import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The client of a request, as a search sees it. */
 public final class Searcher implements Search.Client {
@@ -22,26 +27,43 @@ public final class Searcher implements Search.Client {
     }
 
     /** Creates the search of a read or a tail, which stops when the request has a response or is abandoned. */
-    public static Search search(Exchange exchange, Reads reads, StreamName name, Filter filter) {
-        return new Search(
-                reads,
-                name,
-                filter,
-                untilResponseEnds(exchange),
-                exchange.edge.searchMetrics,
-                exchange.peer.backPressure.clients());
+    public static Search search(
+            Exchange exchange, Reads reads, StreamName name, @Nullable Filter filter, @Nullable NewestBy newestBy) {
+        return search(exchange, reads, name, filter, newestBy, () -> !exchange.hasEnded());
     }
 
     /** Creates the search of a subscription, which stops when {@code isThere} returns false. */
     public static Search search(
-            Exchange exchange, Reads reads, StreamName name, Filter filter, BooleanSupplier isThere) {
+            Exchange exchange,
+            Reads reads,
+            StreamName name,
+            @Nullable Filter filter,
+            @Nullable NewestBy newestBy,
+            BooleanSupplier isThere) {
         return new Search(
                 reads,
                 name,
                 filter,
+                newestBy,
                 new Searcher(exchange, isThere),
                 exchange.edge.searchMetrics,
                 exchange.peer.backPressure.clients());
+    }
+
+    public static KeyIndexes keyIndexes(Exchange exchange) {
+        return exchange.edge.keyIndexes;
+    }
+
+    /** Runs a count that scans, and stops when the request has a response or is abandoned. */
+    public static Future<ScanCount.Counted> count(
+            Exchange exchange, Reads reads, StreamName name, ScanCount.Request request) {
+        return ScanCount.of(
+                reads,
+                name,
+                request,
+                untilResponseEnds(exchange),
+                exchange.peer.backPressure.clients(),
+                exchange.edge.clock);
     }
 
     @Override

@@ -26,6 +26,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.search.NewestBy;
 import dev.tidemark.search.SieveCache;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
@@ -46,10 +47,30 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves followers of a stream, over WebSocket or as an event stream. Starts their sessions, and tracks the sessions of this event loop. */
 public final class FollowRoutes {
-    private static final List<String> WEB_SOCKET =
-            List.of("after", "tail", "view", "batch", "on_gap", "slow", "heartbeat", "member", "filter", "wait");
+    private static final List<String> WEB_SOCKET = List.of(
+            "after",
+            "tail",
+            "view",
+            "batch",
+            "on_gap",
+            "slow",
+            "heartbeat",
+            "member",
+            "filter",
+            NewestBy.PARAMETER,
+            "wait");
     private static final List<String> EVENT_STREAM = List.of(
-            "after", "tail", "view", "on_gap", "slow", "heartbeat", "last_event_id", "member", "filter", "wait");
+            "after",
+            "tail",
+            "view",
+            "on_gap",
+            "slow",
+            "heartbeat",
+            "last_event_id",
+            "member",
+            "filter",
+            NewestBy.PARAMETER,
+            "wait");
     private static final int HEARTBEAT_SECONDS_MAX = 60;
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
 
@@ -265,6 +286,7 @@ public final class FollowRoutes {
             session.after = request.after();
             session.batch = parameters.flag("batch", false);
             Filter filter = parameters.filter();
+            NewestBy newestBy = parameters.newestBy(Searcher.keyIndexes(exchange));
             if (stopping) {
                 session.end(STOPPING, places.retryMsAtStop());
                 return;
@@ -273,7 +295,7 @@ public final class FollowRoutes {
                 return;
             }
             Reads reads = MemberRoutes.backendFor(backend, name, parameters).reads();
-            var ordinary = subscribing(session, exchange, reads, name, filter);
+            var ordinary = subscribing(session, exchange, reads, name, filter, newestBy);
             // A member of a spread stream never becomes idle.
             Parking parks = parameters.text("member") == null ? parking(exchange) : null;
             Consumer<SubscribeRequest> subscribe = asked -> session.start(
@@ -289,18 +311,26 @@ public final class FollowRoutes {
 
     /** Returns the function that starts a session's subscriptions. The session's filter counts against the limit of filters from now on. */
     BiFunction<SubscribeRequest, Subscriber, Subscription> subscribing(
-            FollowSession session, Exchange exchange, Reads reads, StreamName name, @Nullable Filter filter) {
-        if (filter == null) {
+            FollowSession session,
+            Exchange exchange,
+            Reads reads,
+            StreamName name,
+            @Nullable Filter filter,
+            @Nullable NewestBy newestBy) {
+        if (filter == null && newestBy == null) {
             return (request, to) -> reads.subscribe(name, request, to);
         }
-        limits.filters.join(name, filter.text());
-        Runnable before = session.whenOver;
-        session.whenOver = () -> {
-            before.run();
-            limits.filters.leave(name, filter.text());
-        };
-        return (request, to) -> Searcher.search(exchange, reads, name, filter, () -> !session.isOver())
-                .subscribe(request, options.limits().pageBytesMax(), sieves, to, session::searched);
+        if (filter != null) {
+            limits.filters.join(name, filter.text());
+            Runnable before = session.whenOver;
+            session.whenOver = () -> {
+                before.run();
+                limits.filters.leave(name, filter.text());
+            };
+        }
+        return (request, to) -> Searcher.search(exchange, reads, name, filter, newestBy, () -> !session.isOver())
+                .subscribe(
+                        request, options.limits().pageBytesMax(), sieves, to, session::searched, session.isCaughtUp());
     }
 
     static boolean resumes(SubscribeRequest request) {

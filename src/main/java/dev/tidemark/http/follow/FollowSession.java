@@ -278,6 +278,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         }
     }
 
+    boolean isCaughtUp() {
+        return caughtUp;
+    }
+
     /** Runs {@code then} when the client has everything up to now. */
     void onceCaughtUp(Runnable then) {
         onceCaughtUp = then;

@@ -8,6 +8,7 @@ import dev.tidemark.http.Parameters;
 import dev.tidemark.http.StreamsBody;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.http.exchange.Searcher;
 import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.read.ConnectionScheduler;
@@ -22,6 +23,7 @@ import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.search.NewestBy;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.util.HashSet;
@@ -38,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /** One connection to {@code /v1/subscribe}, with a {@link FollowSession} for each of its streams. Used on the connection's event loop. */
 final class ManyFollows implements ClientMessages.Receiver {
     private static final List<String> SUBSCRIBE =
-            List.of("type", "stream", "after", "tail", "wait", "filter", "view", "slow", "on_gap");
+            List.of("type", "stream", "after", "tail", "wait", "filter", NewestBy.PARAMETER, "view", "slow", "on_gap");
     private static final int SUBSCRIPTION_BYTES = 2 << 10;
     /** Heap of a parsed filter, as a multiple of its text. */
     private static final long FILTER_FACTOR = 16;
@@ -156,15 +158,19 @@ final class ManyFollows implements ClientMessages.Receiver {
         SubscribeRequest request = FollowRoutes.request(fields, null);
         session.after = request.after();
         Filter filter = fields.filter();
+        NewestBy newestBy = fields.newestBy(Searcher.keyIndexes(exchange));
         boolean waits = fields.flag("wait", false) && !FollowRoutes.resumes(request);
         admit(
                 session,
                 name,
                 SUBSCRIPTION_BYTES
                         + Objects.requireNonNullElse(request.after(), "").length()
-                        + (filter == null ? 0 : FILTER_FACTOR * filter.text().length()));
+                        + (filter == null ? 0 : FILTER_FACTOR * filter.text().length())
+                        + (newestBy == null
+                                ? 0
+                                : FILTER_FACTOR * newestBy.path().length()));
         BiFunction<SubscribeRequest, Subscriber, Subscription> ordinary =
-                routes.subscribing(session, exchange, routes.backend.reads(), name, filter);
+                routes.subscribing(session, exchange, routes.backend.reads(), name, filter, newestBy);
         Consumer<SubscribeRequest> subscribe = asked -> {
             session.start(new ParkingSubscription(name, asked, session, ordinary, scheduler, parking));
             if (paused.contains(name)) {

@@ -23,11 +23,13 @@ import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Reads.Scan;
 import dev.tidemark.read.Seam;
-import dev.tidemark.search.CopyPaths;
+import dev.tidemark.search.NewestBy;
+import dev.tidemark.search.Search;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>While the live log can't be read, a response ends where the live log begins, and says that it is incomplete. If such a response would be empty, the
  * request is refused instead, with a time to retry. Otherwise the client would request the next page at once, forever.
  *
- * <p>With a filter, a JSON page also ends once enough bytes were searched. NDJSON covers the whole range, with heartbeats while nothing matches.
+ * <p>With a filter or {@code newest_by}, a JSON page also ends once enough bytes were searched. NDJSON covers the whole range, with heartbeats while nothing matches.
  */
 public final class RangeResponse {
     /** Approximate size of a page that is read. */
@@ -67,6 +69,8 @@ public final class RangeResponse {
     private final List<Gap> gaps = new ArrayList<>();
     private JsonOut out = new JsonOut(0);
     private @Nullable Cursor cursor;
+    private Function<Cursor, String> continuation = Cursor::toString;
+
     /** Advice about the filter. Only a complete response has it, so that clients take any other hint for the cause. */
     private @Nullable String advice;
     /** The reason why the range's times can't select the right events. */
@@ -105,17 +109,17 @@ public final class RangeResponse {
     }
 
     /** Starts the read. */
-    public void start(@Nullable Filter filter) {
-        filtered = filter != null;
+    public void start(@Nullable Filter filter, @Nullable NewestBy newestBy) {
+        filtered = filter != null || newestBy != null;
         lastLineNs = exchange.nowNs();
-        Future<Scan> started = filter == null
+        Search search = filtered ? Searcher.search(exchange, reads, name, filter, newestBy) : null;
+        Future<Scan> started = search == null
                 ? reads.scan(name, request)
-                : Searcher.search(exchange, reads, name, filter)
-                        .scan(request)
-                        .compose(scan -> CopyPaths.hint(reads, name, filter)
-                                .onSuccess(found -> advice = found)
-                                .map(scan));
+                : search.scan(request)
+                        .compose(scan ->
+                                search.hint().onSuccess(found -> advice = found).map(scan));
         exchange.on(started.recover(failure -> Future.failedFuture(explained(failure))), scan -> {
+            continuation = scan::continuation;
             if (exchange.isHead()) {
                 var unused = exchange.begin(form, -1);
             } else {
@@ -195,7 +199,7 @@ public final class RangeResponse {
             throw new Problem(
                             Problem.Kind.UNAVAILABLE,
                             "the newest events of stream '" + name + "' can't be read now; try again with this cursor")
-                    .with("cursor", page.cursor().toString());
+                    .with("cursor", continuation.apply(page.cursor()));
         }
         lacksNewest = !reached && jumpsOverEvents(page);
         if (lacksNewest && request.before() != null) {
@@ -227,7 +231,8 @@ public final class RangeResponse {
             exchange.later(() -> pull(scan));
         } else if (control) {
             lastLineNs = exchange.nowNs();
-            JsonOut heartbeat = new JsonOut(128).ascii("{\"type\":\"heartbeat\",\"cursor\":\"" + reached + "\"");
+            JsonOut heartbeat = new JsonOut(128)
+                    .ascii("{\"type\":\"heartbeat\",\"cursor\":\"" + continuation.apply(reached) + "\"");
             SearchJson.searched(searchedEvents, incomparable, reached, heartbeat);
             exchange.piece(form, heartbeat.ascii("}\n"), () -> pull(scan));
         } else {
@@ -278,7 +283,7 @@ public final class RangeResponse {
     }
 
     /** Begins the last line, which shows that the response wasn't cut off. */
-    public static void endFields(Cursor cursor, boolean complete, JsonOut out) {
+    public static void endFields(String cursor, boolean complete, JsonOut out) {
         out.ascii("{\"type\":\"end\",\"cursor\":\"" + cursor + "\",\"complete\":" + complete);
     }
 
@@ -315,7 +320,7 @@ public final class RangeResponse {
 
     private void jsonEnd(@Nullable Cursor next, Generation generation, Seam seam) {
         out.ascii(bytes == 0 ? "{\"events\":[" : "");
-        out.ascii("],\"next\":").ascii(next == null ? "null" : "\"" + next + "\"");
+        out.ascii("],\"next\":").ascii(next == null ? "null" : "\"" + continuation.apply(next) + "\"");
         // A page before the last one never looks like the end.
         out.ascii(",\"complete\":").bool(complete && next == null);
         out.ascii(lacksNewest ? ",\"lacks_newest\":true" : "").gaps(generation, gaps);
@@ -371,7 +376,7 @@ public final class RangeResponse {
 
     private void endLines(Cursor reached, @Nullable Seam seam) {
         if (control) {
-            endFields(reached, complete, out);
+            endFields(continuation.apply(reached), complete, out);
             close(seam, complete);
         }
         exchange.last(form, out);

@@ -219,7 +219,7 @@ public final class MergeRead implements PagedRead {
 
     private Future<MergePage> takeArchive(PageBuilder page) {
         Position end = Position.min(through, source.watermark());
-        long skippedBefore = source.skippedBytes();
+
         return source.archived(position, end, page.eventsRoom(), page.bytesRoom())
                 .compose(archived -> {
                     if (!source.removed(position, through).isEmpty()) {
@@ -233,7 +233,7 @@ public final class MergeRead implements PagedRead {
                     }
                     source.countRead(Origin.ARCHIVE, archived.events().count());
                     // Events that a filter has left out count against the page's size too.
-                    page.skip(source.skippedBytes() - skippedBefore);
+                    page.skip(source.keep(archived));
                     page.addAll(start.unseen(List.of(archived.events().slice())));
                     // Combine the archive's gaps with the stream's list of losses, so that none is reported twice.
                     page.announce(source.gaps(returnedThrough, last, archived.gaps()));

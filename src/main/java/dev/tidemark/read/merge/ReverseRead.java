@@ -260,7 +260,7 @@ public final class ReverseRead implements PagedRead {
             return finish(page);
         }
         Position from = Position.max(after, source.removedThrough());
-        long skippedBefore = source.skippedBytes();
+
         return source.archivedReverse(before, from.next(), page.eventsRoom(), page.bytesRoom())
                 .compose(archived -> {
                     lowestReturned = lowestOf(archived);
@@ -269,7 +269,7 @@ public final class ReverseRead implements PagedRead {
                     }
                     Position next = archived.more() ? lowestReturned : after.next();
                     source.countRead(Origin.ARCHIVE, archived.events().count());
-                    page.skip(source.skippedBytes() - skippedBefore);
+                    page.skip(source.keep(archived));
                     // Report the losses in the stretch that this page has covered, from the archive and from the
                     // stream's list.
                     page.announce(source.gaps(Position.max(next.previous(), from), before.previous(), archived.gaps()));

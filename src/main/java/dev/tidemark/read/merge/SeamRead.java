@@ -118,7 +118,7 @@ public final class SeamRead {
         Erasure known = source.stream().erasure();
         return source.stream().isOurs()
                 ? Seam.Erased.of(known)
-                : new Seam.Erased(known.through(), tail, !known.isSwept());
+                : new Seam.Erased(known.through(), tail, !known.isSwept(), 0);
     }
 
     /** Counts the events ever appended. A closed stream has an empty snapshot, so with one stripe, ask its archive. */

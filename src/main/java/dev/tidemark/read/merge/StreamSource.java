@@ -7,7 +7,6 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.LossIndex;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
@@ -225,14 +224,16 @@ public final class StreamSource {
         }
     }
 
-    /** Lets the archive leave out events that don't match. Only for a reader that makes one call at a time. */
-    public void thinBy(Filter filter) {
-        sieve = new Sieve(filter);
+    /** Lets the archive leave out events that don't pass. Only for a reader that makes one call at a time. */
+    public void thinBy(Sieve by) {
+        sieve = by;
     }
 
-    /** Bytes that the archive has left out since {@link #takeSkipped}. */
-    long skippedBytes() {
-        return sieve == null ? 0 : sieve.skippedBytes();
+    /** Confirms that the reader gets the archive's last page. Returns the bytes that were left out of that page. */
+    long keep(ArchivePage page) {
+        return sieve == null || page.events().count() == 0
+                ? 0
+                : sieve.keepPage(page.events().count());
     }
 
     Skipped takeSkipped() {
@@ -566,6 +567,9 @@ public final class StreamSource {
             // This shard has an interim owner, which is still fetching the archives. Its far workers only hold the read
             // back for a while, and then fail it. The read needs no memory, so it skips the lane.
             return on(/* far= */ true, read);
+        }
+        if (sieve != null) {
+            sieve.passErased(stream.erasure());
         }
         ReadLane lane = far ? memory.tier : sieve == null ? memory.disk : memory.search;
         return lane.read(

@@ -22,7 +22,7 @@ class FieldPairsTest {
 
     private static boolean matches(String filter, String type, String payload) {
         byte[] bytes = ("[[" + payload + "]]").getBytes(UTF_8);
-        return new Sieve(Filter.parse(filter)).passes(type, bytes, 2, bytes.length - 4);
+        return new Sieve(Filter.parse(filter)).passes(0, 0, type, bytes, 2, bytes.length - 4);
     }
 
     @Test

@@ -31,7 +31,7 @@ class FilterPropertiesTest {
                 boolean expected = rule.holds().test(payload);
                 assertEquals(
                         expected,
-                        sieve.passes(payload.type(), json, 1, json.length - 3),
+                        sieve.passes(0, 0, payload.type(), json, 1, json.length - 3),
                         "seed " + seed + ": " + rule.text() + " on " + payload.text() + payload.headers());
                 matched += expected ? 1 : 0;
             }
@@ -90,7 +90,7 @@ class FilterPropertiesTest {
             for (int i = 0; i < PAYLOADS; i++) {
                 RandomFilters.Written payload = random.payload();
                 byte[] json = payload.text().getBytes(StandardCharsets.UTF_8);
-                boolean unused = sieve.passes(payload.type(), json, 0, json.length);
+                boolean unused = sieve.passes(0, 0, payload.type(), json, 0, json.length);
                 assertEquals(rule.holds().test(payload) ? 1 : 0, sieve.takeIncomparable(), "seed " + seed);
             }
         }
@@ -106,8 +106,8 @@ class FilterPropertiesTest {
             try {
                 Sieve sieve = new Sieve(Filter.parse(text));
                 byte[] bytes = damaged(filters.payload().text(), random).getBytes(StandardCharsets.UTF_8);
-                boolean first = sieve.passes(ContentType.JSON, bytes, 0, bytes.length);
-                assertEquals(first, sieve.passes(ContentType.JSON, bytes, 0, bytes.length), "seed " + seed);
+                boolean first = sieve.passes(0, 0, ContentType.JSON, bytes, 0, bytes.length);
+                assertEquals(first, sieve.passes(0, 0, ContentType.JSON, bytes, 0, bytes.length), "seed " + seed);
             } catch (Problem problem) {
                 int position = ((Number) problem.fields().get("position")).intValue();
                 assertEquals(Problem.Kind.BAD_REQUEST, problem.kind());

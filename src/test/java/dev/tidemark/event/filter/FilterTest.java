@@ -27,7 +27,7 @@ class FilterTest {
         byte[] slab = new byte[payload.length + 6];
         Arrays.fill(slab, (byte) '1');
         System.arraycopy(payload, 0, slab, 3, payload.length);
-        return new Sieve(Filter.parse(filter)).passes(type, slab, 3, payload.length);
+        return new Sieve(Filter.parse(filter)).passes(0, 0, type, slab, 3, payload.length);
     }
 
     static boolean matches(String filter, String json) {
@@ -48,7 +48,7 @@ class FilterTest {
             """)
     void aSkippedEventWithAnotherTypeIsCounted(String filter, String json, int counted) {
         Sieve sieve = new Sieve(Filter.parse(filter));
-        boolean unused = sieve.passes(ContentType.JSON, json.getBytes(StandardCharsets.UTF_8), 0, json.length());
+        boolean unused = sieve.passes(0, 0, ContentType.JSON, json.getBytes(StandardCharsets.UTF_8), 0, json.length());
         assertEquals(counted, sieve.takeIncomparable());
     }
 

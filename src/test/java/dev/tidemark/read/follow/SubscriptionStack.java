@@ -114,7 +114,7 @@ final class SubscriptionStack {
 
     Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
         BiFunction<SubscribeRequest, Subscriber, Subscription> ordinary = (asked, to) -> wrappers.filters()
-                ? search(name).subscribe(asked, 1 << 30, sieves, to, found -> {})
+                ? search(name).subscribe(asked, 1 << 30, sieves, to, found -> {}, false)
                 : reads.subscribe(name, asked, to);
         if (wrappers == Wrappers.PENDING) {
             PendingSubscription pending = new PendingSubscription(subscriber);
@@ -147,7 +147,7 @@ final class SubscriptionStack {
             public void skipped(long bytes) {}
         };
         return new Search(
-                reads, name, Filter.parse("!@.absent"), client, new SearchMetrics(), ClientMemory.unlimited());
+                reads, name, Filter.parse("!@.absent"), null, client, new SearchMetrics(), ClientMemory.unlimited());
     }
 
     /** Lets everything happen that is under way, and a little time pass. */
