@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -204,7 +205,10 @@ class BlocksIT {
                     matchesAndEnds(expected.read(low, reached, Integer.MAX_VALUE, Integer.MAX_VALUE), filter),
                     matchesAndEnds(part, filter),
                     where);
-            assertThinned(reverse, filter, sieve -> blocks.readReverse(high, low, count, bytes, sieve), where);
+            StreamArchive plain = expected;
+            IntFunction<ArchivePage> wider = events -> plain.readReverse(high, low, events, Integer.MAX_VALUE);
+            assertThinnedReverse(
+                    reverse, wider, filter, sieve -> blocks.readReverse(high, low, count, bytes, sieve), where);
             if (high.isAfter(low) && actual.watermark().isAfter(low)) {
                 assertPage(page, copy.read(low, high, count, bytes, null), where);
                 assertPage(reverse, copy.readReverse(high, low, count, bytes, null), where);
@@ -213,7 +217,8 @@ class BlocksIT {
                         filter,
                         sieve -> copy.read(low, high, Integer.MAX_VALUE, Integer.MAX_VALUE, sieve),
                         where);
-                assertThinned(reverse, filter, sieve -> copy.readReverse(high, low, count, bytes, sieve), where);
+                assertThinnedReverse(
+                        reverse, wider, filter, sieve -> copy.readReverse(high, low, count, bytes, sieve), where);
             }
             assertEquals(expected.ordinalsAbove(low), actual.ordinalsAbove(low), where);
             long wanted = 1 + random.nextLong(ordinal);
@@ -639,6 +644,21 @@ class BlocksIT {
                 whole.events().count(),
                 thinned.events().count() + sieve.takeSkipped().events(),
                 where);
+    }
+
+    /** A thinned reverse page may cover more events than the whole one. It then equals a whole page of that size. */
+    private static void assertThinnedReverse(
+            ArchivePage whole,
+            IntFunction<ArchivePage> wider,
+            Filter filter,
+            Function<Sieve, ArchivePage> read,
+            String where) {
+        Sieve sieve = new Sieve(filter);
+        ArchivePage thinned = read.apply(sieve);
+        long unused = sieve.keepPage(thinned.events().count());
+        int covered = thinned.events().count() + (int) sieve.takeSkipped().events();
+        boolean isWider = covered != whole.events().count() || thinned.more() != whole.more();
+        assertThinned(isWider ? wider.apply(thinned.more() ? covered : Integer.MAX_VALUE) : whole, filter, read, where);
     }
 
     private static List<Position> matchesAndEnds(ArchivePage page, Filter filter) {

@@ -91,7 +91,11 @@ class CountsIT {
         "buckets=0, from 1 to 200",
         "buckets=201, from 1 to 200",
         "from=2026-01-02&to=2026-01-01, inverted",
-        "filter=@.a, unknown parameter"
+        "colour=red, unknown parameter",
+        "by=level, the by is wrong",
+        "value=header(%27a%27), number(…)",
+        "after=x, continues a count",
+        "by=@.a&after=x, must be the"
     })
     void wrongParametersAreNamed(String query, String cause) {
         append("wrong", 1, 1);

@@ -57,6 +57,10 @@ final class Follower {
         this.stream = stream;
     }
 
+    boolean hasSkipped(Position id) {
+        return History.liesIn(skipped, id);
+    }
+
     /** The sealed view of one shard delivers provisional events again, in their final order. */
     private View anyView() {
         return world.oneIn(2) || (stream.kind.members() == 1 && got.higher(passed) != null) ? View.LIVE : View.SEALED;

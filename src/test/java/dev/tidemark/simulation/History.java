@@ -156,6 +156,11 @@ final class History {
         this.sent = sent;
     }
 
+    /** Number of matching events that clients have sent to this name. */
+    long sentMatches() {
+        return sent.values().stream().filter(Sent::matches).count();
+    }
+
     /** Notes an event's id, from an acknowledgement or a read. */
     void place(Sent event, Position at) {
         Sent there = events.get(at);

@@ -32,6 +32,8 @@ final class Meetings {
         repeated appends = duplicates|duplicate parts|stale sequences
         requests for many streams = parts
         subscriptions = followed events
+        newest events by key = events of states
+        counts = counts by key
         parked pages = wake-ups of parked pages
         groups = groups: .*
         collections = reads of collections

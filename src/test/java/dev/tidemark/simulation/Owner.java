@@ -2,10 +2,17 @@ package dev.tidemark.simulation;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.Peers;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.search.KeyIndexes;
+import dev.tidemark.search.NewestBy;
+import dev.tidemark.search.ScanCount;
+import dev.tidemark.search.Search;
+import dev.tidemark.search.SearchMetrics;
 import dev.tidemark.server.BareListeners;
 import dev.tidemark.server.ClusterNode;
 import dev.tidemark.server.config.Configuration;
@@ -20,6 +27,7 @@ import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,6 +55,9 @@ abstract class Owner {
     /** The newest server of each shard here, also after its stop. */
     final Map<Integer, Shard> shards = new TreeMap<>();
 
+    /** Replace it to make the next read a cold one. */
+    KeyIndexes keyIndexes;
+
     private final Context main;
     private final List<Context> clients;
 
@@ -56,8 +67,44 @@ abstract class Owner {
         configuration = plan.configuration(world, Files.createDirectories(data));
         machine = new SimulatedMachine(world, data, plan.smallMemory(), configuration.limits());
         steps = new StartSteps(machine.vertx());
+        keyIndexes = KeyIndexes.of(machine.vertx(), machine.memory().clients, machine.clock());
         main = newContext();
         clients = List.of(newContext(), newContext());
+    }
+
+    /** A search with the wiring of a request. Call it on an event loop of this process. */
+    Search search(StreamName name, String filter, String newestBy) {
+        Context loop = Vertx.currentContext();
+        Search.Client client = new Search.Client() {
+            @Override
+            public void later(Runnable step) {
+                loop.runOnContext(there -> step.run());
+            }
+
+            @Override
+            public boolean isConnected() {
+                return true;
+            }
+
+            @Override
+            public void skipped(long bytes) {
+                world.count("pages with skipped events");
+            }
+        };
+        return new Search(
+                backend().reads(),
+                name,
+                filter == null ? null : Filter.parse(filter),
+                newestBy == null ? null : new NewestBy(newestBy, keyIndexes),
+                client,
+                new SearchMetrics(),
+                machine.memory().clients);
+    }
+
+    /** One response of a count that scans. */
+    Future<ScanCount.Counted> count(StreamName name, ScanCount.Request request) {
+        Search search = search(name, null, null);
+        return ScanCount.of(search.reads(), name, request, search.client(), search.memory(), machine.clock());
     }
 
     Context newContext() {

@@ -2,7 +2,7 @@ package dev.tidemark.simulation;
 
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Measure;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -13,11 +13,10 @@ import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
+import dev.tidemark.search.ScanCount;
 import dev.tidemark.search.Search;
-import dev.tidemark.search.SearchMetrics;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -164,37 +163,36 @@ record Readers(World world, Site site) {
     }
 
     private Search search(Backend backend, History stream) {
-        Context loop = Vertx.currentContext();
-        Search.Client client = new Search.Client() {
-            @Override
-            public void later(Runnable step) {
-                loop.runOnContext(there -> step.run());
-            }
+        return site.processOf(backend).search(stream.kind.stream, History.FILTER, null);
+    }
 
-            @Override
-            public boolean isConnected() {
-                return true;
-            }
-
-            @Override
-            public void skipped(long bytes) {
-                world.count("pages with skipped events");
-            }
-        };
-        return new Search(
-                backend.reads(),
-                stream.kind.stream,
-                Filter.parse(History.FILTER),
-                null,
-                client,
-                new SearchMetrics(),
-                site.processes.stream()
-                        .filter(process -> process.backend() == backend)
-                        .findAny()
-                        .orElseThrow()
-                        .machine
-                        .memory()
-                        .clients);
+    /** Counts by key. A complete count has each event that was known before and can't be lost. */
+    void count(History stream) {
+        long due = stream.events.keySet().stream()
+                .filter(id -> stream.events.get(id).matches() && !stream.mayLack(id) && !stream.maySilentlyLack(id))
+                .count();
+        var request = new ScanCount.Request(new Measure(History.FILTER, "@.key", "@.key"), null, null, 1, null);
+        site.send("count " + stream.id, backend -> site.processOf(backend).count(stream.kind.stream, request))
+                .onSuccess(counted -> {
+                    if (counted.reached() != null
+                            && counted.reached().generation().equals(stream.id.generation())
+                            && counted.next() == null
+                            && counted.buckets().all().get(0).complete()) {
+                        long events = counted.tally().of(0).events();
+                        long most = stream.sentMatches();
+                        long lacking = stream.events.keySet().stream()
+                                .filter(id -> stream.mayLack(id) || stream.maySilentlyLack(id))
+                                .count();
+                        world.check(
+                                events >= due - lacking && events <= most,
+                                "%s counts %d events instead of %d to %d",
+                                stream.id,
+                                events,
+                                due,
+                                most);
+                        world.count("counts by key");
+                    }
+                });
     }
 
     void tail(History stream) {

@@ -56,6 +56,7 @@ final class ShardSimulation implements BackupTraffic.Others {
     private final UnevenMembers unevenMembers;
     private final BackupTraffic backupTraffic;
     private final Map<StreamId, Follower> followers = new HashMap<>();
+    private final Map<StreamId, StateFollower> states = new HashMap<>();
 
     ShardSimulation(World world, Path work) {
         this.world = world;
@@ -288,8 +289,14 @@ final class ShardSimulation implements BackupTraffic.Others {
             readers.read(stream);
         } else if (dice < 73) {
             readers.tail(stream);
+            if (dice == 72) {
+                readers.count(stream);
+            }
         } else if (dice < 81) {
             follower(stream).goOn();
+            if (dice < 76) {
+                state(stream).follow(1 + world.random.nextInt(8_000));
+            }
         } else {
             var unused = consumers.use(stream);
         }
@@ -303,6 +310,10 @@ final class ShardSimulation implements BackupTraffic.Others {
 
     private boolean isIdle(StreamKind kind) {
         return site.find(kind.stream).isIdle();
+    }
+
+    private StateFollower state(History stream) {
+        return states.computeIfAbsent(stream.id, none -> new StateFollower(world, site, stream));
     }
 
     private Follower follower(History stream) {
@@ -411,6 +422,7 @@ final class ShardSimulation implements BackupTraffic.Others {
             readWhole(stream);
             world.check(stream.kind != StreamKind.FINISHING || stream.finish != null, "%s doesn't finish", stream.id);
             follower(stream).follow(60_000 + world.random.nextInt(2));
+            state(stream).follow(20_000);
             // The ack_wait of held events begins anew when their group is loaded.
             consumers.list(stream);
             appendStale(stream);
@@ -422,6 +434,7 @@ final class ShardSimulation implements BackupTraffic.Others {
         for (History stream : streams()) {
             readWhole(stream);
             follower(stream).pass(Position.MAX);
+            state(stream).checkEquals(follower(stream));
             stream.groups.values().stream()
                     .filter(group -> group.exists)
                     .forEach(group -> consumers.drain(stream, group, lastChangeMs));
@@ -465,7 +478,8 @@ final class ShardSimulation implements BackupTraffic.Others {
     private void checkFreed(ClientMemory memory) {
         world.check(memory.waiting() == 0 && memory.storageBytes() == 0, "readers still hold memory");
         for (MemoryUse use : MemoryUse.values()) {
-            world.check(memory.bytes(use) == 0, "memory for %s isn't freed", use);
+            // Key indexes are a cache, which stays until its room is needed.
+            world.check(memory.bytes(use) == 0 || use == MemoryUse.KEY_INDEXES, "memory for %s isn't freed", use);
         }
     }
 

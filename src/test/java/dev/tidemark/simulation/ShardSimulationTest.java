@@ -96,6 +96,8 @@ class ShardSimulationTest {
                 "erasures before a cursor",
                 "reads beside an erasure",
                 "filtered reads",
+                "counts by key",
+                "states that were compared",
                 "events with headers",
                 "followed events",
                 "wake-ups of parked pages",

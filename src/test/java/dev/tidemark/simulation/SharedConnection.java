@@ -12,7 +12,10 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.search.Search;
+import dev.tidemark.search.SieveCache;
 import io.vertx.core.Vertx;
+import java.util.function.BooleanSupplier;
 
 /** A connection that many subscriptions share, without its socket. Made on an event loop of its process. */
 final class SharedConnection {
@@ -51,6 +54,18 @@ final class SharedConnection {
             }
             return reads.subscribe(name, asked, to);
         });
+    }
+
+    /** Subscribes through a search, on this shared connection. */
+    Subscription subscribe(Search search, SubscribeRequest request, Subscriber subscriber, BooleanSupplier isCaughtUp) {
+        return new ParkingSubscription(
+                search.name(),
+                request,
+                subscriber,
+                (asked, to) ->
+                        search.subscribe(asked, 1 << 20, new SieveCache(), to, found -> {}, isCaughtUp.getAsBoolean()),
+                turns,
+                parking);
     }
 
     Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {

@@ -176,6 +176,13 @@ final class Site {
         return plan.shards() == 1 ? send(0, what, request) : sendVia(any(), what, request);
     }
 
+    Owner processOf(Backend backend) {
+        return processes.stream()
+                .filter(process -> process.backend() == backend)
+                .findAny()
+                .orElseThrow();
+    }
+
     Owner any() {
         if (via != null || misledTo != null) {
             return via != null ? via : misledTo;
