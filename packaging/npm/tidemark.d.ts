@@ -113,10 +113,69 @@ export interface RangeOptions extends ReadOptions, PagingOptions {
   from?: Date | string | number | null;
   to?: Date | string | number | null;
   order?: 'asc' | 'desc';
+  /** Only the newest event of each key, such as `@.id` or `header("key")`, and all events without one. `filter` applies afterwards. */
+  newestBy?: string | null;
   /** Most events in all. */
   limit?: number;
   /** Told when events are missing. Without it, the read throws a problem of the kind `gap` there. */
   onGap?: (gap: Omit<Gap, 'earliest'>) => unknown;
+}
+
+export interface CountOptions extends PagingOptions {
+  /** A time, such as RFC 3339 or Unix milliseconds. `to` is exclusive. By default, the range is the whole stream. */
+  from?: Date | string | number | null;
+  to?: Date | string | number | null;
+  /** Most parts of the range, 1 to 200. 60 by default. */
+  buckets?: number | null;
+  /** Count only the events that match. */
+  filter?: string | null;
+  /** Add the figures of a number, such as `@.ms` or `number(@.price)`. */
+  value?: string | null;
+  /** Add a group for each key, such as `@.service`. At most 1,000 keys. */
+  by?: string | null;
+  /** Gets the figures so far, about every 5 s of a long scan. */
+  onProgress?: (counts: Counts) => void;
+}
+
+/** `min` and `max` are null if no event has a number. */
+export interface Figures {
+  count: number;
+  sum: number;
+  min: number | null;
+  max: number | null;
+}
+
+export interface KeyGroup {
+  /** Always a text, also for a number. Null for the events without a key. */
+  key: string | null;
+  events: number;
+  value?: Figures;
+}
+
+export interface Bucket {
+  /** Unix milliseconds. */
+  from: number;
+  events: number;
+  /** False if the bucket isn't complete, or its number is an estimate. */
+  exact: boolean;
+  /** False if events are missing there, or can't be read now. */
+  complete: boolean;
+  value?: Figures;
+  groups?: KeyGroup[];
+}
+
+export interface Counts {
+  stream: string;
+  from: number;
+  to: number;
+  step_ms: number;
+  exact: boolean;
+  complete: boolean;
+  /** Oldest first. */
+  buckets: Bucket[];
+  /** With `filter`, `value` or `by`. `incomparable` events have a value of another type. */
+  searched?: { events: number; incomparable?: number; at?: number };
+  hint?: string;
 }
 
 export interface ListOptions extends PagingOptions {
@@ -166,6 +225,8 @@ export interface FollowOptions extends ReadOptions {
   after?: 'earliest' | 'latest' | (string & {}) | null;
   /** Begin with the newest so many events instead. */
   tail?: number;
+  /** Only the newest event of each key, such as `@.id`, until the state is `live`, and again while the follower is behind. `tail` then counts keys. */
+  newestBy?: string | null;
   /**
    * Wait for the promise of `onEvent` or `onGap` before the cursor moves and the next event comes. If the handler fails, the subscription
    * ends with the cursor before that event.
@@ -448,6 +509,14 @@ export class Postponement extends Error {
   readonly delayMs: number;
 }
 
+/** Like `consume`, for all events of a take in one call. `max` is 100 by default. Throwing fails each of the events. */
+export function consumeBatches<T = any>(
+  stream: string,
+  group: string,
+  onBatch: (events: Delivery<T>[], signal?: AbortSignal) => unknown,
+  options?: ConsumeOptions,
+): Worker;
+
 /** Works as one consumer of a group, which is created if need be. Returning acknowledges an event; throwing releases it. */
 export function consume<T = any>(
   stream: string,
@@ -479,6 +548,16 @@ export function appendMany(envelopes: Iterable<Envelope>, options?: AppendManyOp
 
 /** Finishes a stream for good. The reason is `done` by default. Tries again and fails as {@link append} does. */
 export function finish(stream: string, reason?: string | null, options?: Omit<AppendOptions, 'finish'>): Promise<Appended>;
+
+/** Like `follow` with `awaitHandler`, for up to 1,000 events that have already arrived. No gap lies inside a batch. */
+export function followBatches<T = any>(
+  stream: string,
+  onBatch: (events: TidemarkEvent<T>[]) => unknown,
+  options?: Omit<FollowOptions, 'awaitHandler'>,
+): Subscription;
+
+/** Counts events by time. Large numbers are estimates, unless there is a `filter`, a `value` or a key to count `by`. */
+export function counts(stream: string, options?: CountOptions): Promise<Counts>;
 
 /** Gets the newest events, oldest first. */
 export function tail<T = any>(stream: string, n?: number, options?: TailOptions): Promise<Tail<T>>;

@@ -2,6 +2,7 @@
 
 from ._async_client import AsyncClient
 from ._client import Client
+from ._counts import Bucket, Counts, Figures, KeyGroup
 from ._errors import (
     AccessDenied,
     ConditionFailed,
@@ -22,12 +23,16 @@ __all__ = [
     "Appended",
     "AsyncClient",
     "AsyncFollowers",
+    "Bucket",
     "Client",
     "ConditionFailed",
+    "Counts",
     "Event",
+    "Figures",
     "Followers",
     "Gap",
     "GapError",
+    "KeyGroup",
     "NotFound",
     "Postponement",
     "Rejection",

@@ -10,12 +10,13 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _reader
 from ._append import Append, AppendOptions, WriteOptions
+from ._counts import CountOptions, Counts, counts
 from ._endpoint import Endpoint
 from ._followers import AsyncFollowers
 from ._iterators import Resumable
 from ._loops import Loops
 from ._many import Events, ManyOptions, Parts
-from ._reader import FollowOptions, OnFinish, OnGap, ReadOptions, deliver
+from ._reader import FollowOptions, OnFinish, OnGap, ReadOptions, deliver, deliver_batches
 from ._tails import Tails, TailsOptions
 from ._tokens import Token
 from ._values import Appended, Event, Stream, StreamTail, Tail
@@ -97,6 +98,21 @@ class AsyncClient:
             lambda batch: deliver(batch, on_gap, on_finish, options.get("stop")),
         )
 
+    def follow_batches(
+        self, stream: str, *, on_gap: OnGap = None, on_finish: OnFinish = None, **options: Unpack[FollowOptions]
+    ) -> AsyncGenerator[list[Event], None]:
+        """Like `follow`, with lists of up to 1,000 events that have already arrived. No gap lies inside a list."""
+        check_options(options, FollowOptions)
+        return Resumable(
+            self._loops,
+            lambda connection: _reader.follow(connection, stream, **options),
+            lambda batch: deliver_batches(batch, on_gap, on_finish, options.get("stop")),
+        )
+
+    async def counts(self, stream: str, **options: Unpack[CountOptions]) -> Counts:
+        """Counts events by time. Large numbers are estimates, unless there is a `filter`, a `value` or `by`."""
+        return await counts(self._loops.current().connection, stream, options)
+
     def tails(self, n: int = 10, **options: Unpack[TailsOptions]) -> AsyncGenerator[StreamTail, None]:
         """Yields the newest events of many streams, sorted by name. A stream's failure is in its `error`."""
         return Resumable(self._loops, Tails(n, options).pages, lambda page: page)
@@ -113,6 +129,12 @@ class AsyncClient:
         Returning acknowledges an event, and raising has it redelivered. A handler that isn't async runs on a thread.
         """
         await self._loops.current().workers.consume(stream, group, handler, options)
+
+    async def consume_batches(
+        self, stream: str, group: str, handler: Callable[[list[Event]], object], **options: Unpack[ConsumeOptions]
+    ) -> None:
+        """Like `consume`, for all events of a take in one call. `max` is 100 by default. Raising fails each event."""
+        await self._loops.current().workers.consume(stream, group, handler, options, in_batches=True)
 
     def streams(self, prefix: str | None = None) -> AsyncGenerator[Stream, None]:
         """Yields the streams, sorted by name."""

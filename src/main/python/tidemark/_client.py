@@ -12,11 +12,12 @@ from typing import TYPE_CHECKING, Any
 
 from . import _reader
 from ._append import Append, AppendOptions, WriteOptions
+from ._counts import CountOptions, Counts, counts
 from ._endpoint import Endpoint
 from ._followers import Followers
 from ._many import Events, ManyOptions, Parts
 from ._process import ProcessSession
-from ._reader import Batch, FollowOptions, OnFinish, OnGap, ReadOptions, deliver
+from ._reader import Batch, FollowOptions, OnFinish, OnGap, ReadOptions, deliver, deliver_batches
 from ._runtime import Stop
 from ._tails import Tails, TailsOptions
 from ._threads import iterate, run
@@ -107,6 +108,18 @@ class Client:
         batches = _reader.follow(self._session.connection, stream, **options)
         return _events(batches, on_gap, on_finish, options.get("stop"))
 
+    def follow_batches(
+        self, stream: str, *, on_gap: OnGap = None, on_finish: OnFinish = None, **options: Unpack[FollowOptions]
+    ) -> Generator[list[Event], None, None]:
+        """Like `follow`, with lists of up to 1,000 events that have already arrived. No gap lies inside a list."""
+        with closing(iterate(_reader.follow(self._session.connection, stream, **options))) as source:
+            for batch in source:
+                yield from deliver_batches(batch, on_gap, on_finish, options.get("stop"))
+
+    def counts(self, stream: str, **options: Unpack[CountOptions]) -> Counts:
+        """Counts events by time. Large numbers are estimates, unless there is a `filter`, a `value` or `by`."""
+        return self._session.run(lambda session: counts(session.connection, stream, options))
+
     def tails(self, n: int = 10, **options: Unpack[TailsOptions]) -> Generator[StreamTail, None, None]:
         """Yields the newest events of many streams, sorted by name. A stream's failure is in its `error`."""
         return (tail for page in iterate(Tails(n, options).pages(self._session.connection)) for tail in page)
@@ -124,6 +137,12 @@ class Client:
         With `concurrency`, the further handlers run on threads of their own.
         """
         run(self._session.workers.consume(stream, group, handler, options))
+
+    def consume_batches(
+        self, stream: str, group: str, handler: Callable[[list[Event]], object], **options: Unpack[ConsumeOptions]
+    ) -> None:
+        """Like `consume`, for all events of a take in one call. `max` is 100 by default. Raising fails each event."""
+        run(self._session.workers.consume(stream, group, handler, options, in_batches=True))
 
     def streams(self, prefix: str | None = None) -> Generator[Stream, None, None]:
         """Yields the streams, sorted by name."""

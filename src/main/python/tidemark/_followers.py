@@ -37,6 +37,7 @@ class AddOptions(TypedDict, total=False):
     tail: int | None
     wait: float | None
     filter: str | None
+    newest_by: str | None
     view: View
     on_gap: OnGap
     on_finish: OnFinish
@@ -64,7 +65,7 @@ class _Member:
     def request(self) -> Json:
         self.listens, self.due_s, self.wants_other_token = True, math.inf, False
         start: Json = {"tail": self._tail} if self.place.after is None else {"after": self.place.after}
-        fixed = {"stream": self.name, "filter": self.options.get("filter"), "view": self.options.get("view")}
+        fixed = {"stream": self.name, **{name: self.options.get(name) for name in ("filter", "newest_by", "view")}}
         return written(fixed | start | {"wait": time.monotonic() < self._deadline})
 
     def receive(self, message: Json, connection: Connection) -> list[Item]:

@@ -5,6 +5,7 @@ import time
 from collections.abc import AsyncGenerator, Callable, Iterator
 from contextlib import suppress
 from datetime import datetime
+from itertools import groupby
 from typing import Literal, TypedDict
 
 from ._callbacks import ran
@@ -21,6 +22,7 @@ OnFinish = Callable[[str], object] | None
 View = Literal["live", "sealed"] | None
 
 TAIL_EVENTS_MAX = 10_000
+BATCH_EVENTS_MAX = 1_000
 LOOK_S = 1.0
 
 
@@ -31,6 +33,7 @@ class ReadOptions(TypedDict, total=False):
     until: datetime | str | None
     limit: int | None
     filter: str | None
+    newest_by: str | None
     view: View
 
 
@@ -39,6 +42,7 @@ class FollowOptions(TypedDict, total=False):
     tail: int | None
     wait: float | None
     filter: str | None
+    newest_by: str | None
     view: View
     stop: Stop | None
 
@@ -59,6 +63,16 @@ def deliver(batch: Batch, on_gap: OnGap, on_finish: OnFinish, stop: Stop | None 
             error = GapError(f"events are missing: {item}; pass on_gap to continue")
             error.gap = item
             raise error
+
+
+def deliver_batches(batch: Batch, on_gap: OnGap, on_finish: OnFinish, stop: Stop | None) -> Iterator[list[Event]]:
+    """Like `deliver`, with the events between two gaps in lists."""
+    for is_event, run in groupby(batch, lambda item: isinstance(item, Event)):
+        items = list(run)
+        size = BATCH_EVENTS_MAX if is_event else 1
+        for start in range(0, len(items), size):
+            if events := list(deliver(items[start : start + size], on_gap, on_finish, stop)):
+                yield events
 
 
 async def tail(connection: Connection, stream: str, n: int, filter: str | None) -> Tail:
@@ -140,10 +154,12 @@ async def read(
     until: datetime | str | None = None,
     limit: int | None = None,
     filter: str | None = None,
+    newest_by: str | None = None,
     view: View = None,
 ) -> AsyncGenerator[Batch, None]:
     place = _Place(None if after == "earliest" else after)
-    fixed = {"before": before, "from": since, "to": until, "filter": filter, "view": view, "on_gap": "continue"}
+    fixed = {"before": before, "from": since, "to": until, "view": view, "on_gap": "continue"}
+    fixed |= {"filter": filter, "newest_by": newest_by}
     backoff = Backoff(connection, connection.endpoint.retry_for)
     watch = Watch(connection.endpoint.timeout)
     while place.events != limit:
@@ -170,6 +186,7 @@ async def follow(
     tail: int | None = None,
     wait: float | None = None,
     filter: str | None = None,
+    newest_by: str | None = None,
     view: View = None,
     stop: Stop | None = None,
 ) -> AsyncGenerator[Batch, None]:
@@ -185,7 +202,7 @@ async def follow(
     stopped = stop.is_set if stop else None
     while not place.ended and not (stopped and stopped()):
         start = {"tail": tail} if place.after is None else {"after": place.after}
-        params = {**start, "filter": filter, "view": view, "wait": True if absent else None}
+        params = {**start, "filter": filter, "newest_by": newest_by, "view": view, "wait": True if absent else None}
         # After an outage past the deadline, the stream may exist: the server gets a moment to say so.
         watch = Watch(max(deadline - time.monotonic(), LOOK_S) if absent else None, stopped)
         try:

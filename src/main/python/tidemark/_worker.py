@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from contextvars import ContextVar
 from functools import partial
-from typing import TypedDict, TypeVar
+from typing import Any, TypedDict, TypeVar
 
 from ._callbacks import NotRun, check_handler
 from ._connection import Connection, UntilRenewal
@@ -19,6 +19,8 @@ from ._values import Event
 from ._wire import Json, check_options, event_of, gap_of, path_of, reason_of, target_of, written
 
 T = TypeVar("T")
+# Takes an event, or a list of events.
+Handler = Callable[[Any], object]
 
 TAKE_WAIT = "20s"
 # Far below the usual ack_wait, which may be lowered while a worker runs.
@@ -26,6 +28,7 @@ EXTEND_S_MAX = 1.0
 VERB_S = 10.0
 TROUBLE_S = 10.0
 CONCURRENCY_MAX = 256
+BATCH_EVENTS = 100
 LAPSED = (
     "event %s of %s wasn't extended within ack_wait, so another worker may have got it too;"
     " the server was unreachable, or a handler has blocked the event loop or the interpreter"
@@ -77,7 +80,7 @@ class Workers:
         self._closing = False
 
     async def consume(
-        self, stream: str, group: str, handler: Callable[[Event], object], options: ConsumeOptions
+        self, stream: str, group: str, handler: Handler, options: ConsumeOptions, in_batches: bool = False
     ) -> None:
         count = _checked_concurrency(handler, options)
         name, stop = options.get("consumer"), options.get("stop")
@@ -92,7 +95,8 @@ class Workers:
             nonlocal ended
             worker = None
             try:
-                worker = Worker(self._connection.sibling(), stream, group, consumer, handler, stopped, options)
+                connection = self._connection.sibling()
+                worker = Worker(connection, stream, group, consumer, handler, stopped, options, in_batches)
                 self._running.add(worker)
                 await worker.run(trouble)
             finally:
@@ -121,7 +125,7 @@ class Workers:
             await self._connection.runtime.sleep(POLL_S / 10)
 
 
-def _checked_concurrency(handler: Callable[[Event], object], options: ConsumeOptions) -> int:
+def _checked_concurrency(handler: Handler, options: ConsumeOptions) -> int:
     """Checks all arguments before the first worker starts."""
     check_options(options, ConsumeOptions)
     check_handler(handler)
@@ -134,7 +138,7 @@ def _checked_concurrency(handler: Callable[[Event], object], options: ConsumeOpt
 
 
 class Worker:
-    """Takes events, runs the handler for one at a time, and reports each outcome.
+    """Takes events, runs the handler for one at a time or for all, and reports each outcome.
 
     A timer extends and acknowledges beside the handler, perhaps on another thread. It only removes entries.
     """
@@ -145,9 +149,10 @@ class Worker:
         stream: str,
         group: str,
         consumer: str,
-        handler: Callable[[Event], object],
+        handler: Handler,
         stopped: Callable[[], bool],
         options: ConsumeOptions,
+        in_batches: bool,
     ) -> None:
         self._connection = connection
         self._runtime = connection.runtime
@@ -156,7 +161,8 @@ class Worker:
         self._handler = handler
         self._named = options.get("consumer") is not None
         self._consumer = consumer
-        self._max = options.get("max")
+        self._in_batches = in_batches
+        self._max = BATCH_EVENTS if in_batches and options.get("max") is None else options.get("max")
         self._settings = written(dict(options.get("settings") or {}))
         self._timeout_s = options.get("handler_timeout")
         self._stopped = stopped
@@ -223,9 +229,9 @@ class Worker:
                     trouble.note(self._label, group.get("trouble", ""))
             if taken.get("finished") and not taken["events"]:
                 return
-            for event in events:
-                if event.id in self._open and not self._stopped():
-                    await self._handle(event, ordered)
+            for batch in [events] if self._in_batches else ([event] for event in events):
+                if (held := [event for event in batch if event.id in self._open]) and not self._stopped():
+                    await self._handle(held, ordered)
 
     async def _take(self) -> Json:
         if self._take_unanswered:
@@ -253,52 +259,57 @@ class Worker:
         watch.check_renewal()  # The response may have come between two checks.
         return taken
 
-    async def _handle(self, event: Event, ordered: bool) -> None:
+    async def _handle(self, events: list[Event], ordered: bool) -> None:
         overdue = False
 
         async def time_out() -> None:
             nonlocal overdue
             overdue = True
-            await self._fail(event, TimeoutError(f"the handler took more than {self._timeout_s} s"), give_up_rest=True)
+            late = TimeoutError(f"the handler took more than {self._timeout_s} s")
+            await self._fail(events, late, give_up_rest=True)
 
         try:
-            work = partial(self._runtime.call, self._handler, event)
+            work = partial(self._runtime.call, self._handler, list(events) if self._in_batches else events[0])
             failure = await self._runtime.handle(work, self._timeout_s, time_out)
         except BaseException:
             if not overdue:
-                self._note(event, InterruptedError("the worker was interrupted"), give_up_rest=True)
+                self._note(events, InterruptedError("the worker was interrupted"), give_up_rest=True)
             raise
         if overdue:
             return
         if isinstance(failure, NotRun):
             raise failure
-        if lapsed := event.id not in self._open or time.monotonic() - self._extended_s > self._ack_wait_s:
-            log.warning(LAPSED, event.id, self._label)
+        is_lost = any(event.id not in self._open for event in events)
+        if lapsed := is_lost or time.monotonic() - self._extended_s > self._ack_wait_s:
+            log.warning(LAPSED, events[0].id, self._label)
         if failure is not None:
-            return await self._fail(event, failure, give_up_rest=ordered)
-        self._note(event, None, give_up_rest=False)
+            return await self._fail(events, failure, give_up_rest=ordered)
+        self._note(events, None, give_up_rest=False)
         if lapsed:
             await self._persist(self._extend)
 
-    async def _fail(self, event: Event, failure: BaseException, give_up_rest: bool) -> None:
-        self._note(event, failure, give_up_rest)
+    async def _fail(self, events: list[Event], failure: BaseException, give_up_rest: bool) -> None:
+        self._note(events, failure, give_up_rest)
         if not isinstance(failure, Postponement):
             trace = None if isinstance(failure, Rejection) else failure
-            log.warning("event %s failed in %s: %s", event.id, self._label, failure, exc_info=trace)
+            more = f" and {len(events) - 1} more" if len(events) > 1 else ""
+            log.warning("event %s failed in %s: %s", events[0].id + more, self._label, failure, exc_info=trace)
         await self._persist(self._report)
         await self._persist(self._extend)  # Finds out which events are still held.
 
-    def _note(self, event: Event, failure: BaseException | None, give_up_rest: bool) -> None:
-        self._open.pop(event.id, None)
+    def _note(self, events: list[Event], failure: BaseException | None, give_up_rest: bool) -> None:
+        ids = [event.id for event in events]
+        for one in ids:
+            self._open.pop(one, None)
         if failure is None:
-            self._done.add(event.id)
+            self._done.update(ids)
         elif isinstance(failure, Postponement):
-            self._failed = "postpone", {"ids": [event.id], "delay": f"{math.ceil(failure.seconds * 1000)}ms"}
+            self._failed = "postpone", {"ids": ids, "delay": f"{math.ceil(failure.seconds * 1000)}ms"}
         elif isinstance(failure, Rejection):
-            self._failed = "reject", {"ids": [event.id], "reason": reason_of(str(failure))}
+            self._failed = "reject", {"ids": ids, "reason": reason_of(str(failure))}
         else:
             reason = reason_of(f"{type(failure).__name__}: {failure}")
-            self._failed = "release", {"ids": [event.id], "reason": reason, "rest_untried": give_up_rest}
+            self._failed = "release", {"ids": ids, "reason": reason, "rest_untried": give_up_rest}
 
     async def _report(self) -> None:
         """Acknowledges first, because a release may return all other events too."""

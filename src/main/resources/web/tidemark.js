@@ -10,13 +10,14 @@
 
 export { append, appendAll, finish } from './client/append.js';
 export { Postponement, Rejection } from './client/consume.js';
+export { counts } from './client/counts.js';
 export { erase, eraseBefore } from './client/erase.js';
 export { followMany, tails } from './client/fleet.js';
-export { follow } from './client/follow.js';
+export { follow, followBatches } from './client/follow.js';
 export { group } from './client/group.js';
 export { appendMany } from './client/many.js';
 export { bytesOf } from './client/messages.js';
 export { read, tail } from './client/read.js';
 export { configure, deleteStream, listStreams, settings } from './client/streams.js';
 export { renewToken } from './client/tokens.js';
-export { consume } from './client/workers.js';
+export { consume, consumeBatches } from './client/workers.js';

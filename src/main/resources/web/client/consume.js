@@ -13,6 +13,8 @@ const TAKE_WAIT_MS = 20_000;
 /** Longest time between two extensions of held events. Far below the usual `ack_wait`, which may be lowered while a worker runs. */
 const EXTEND_MS_MAX = 1_000;
 const REASON_BYTES_MAX = 200;
+/** The default of the option `max` for a handler of batches. */
+const TAKEN_BATCH_MAX = 100;
 /** A worker that holds no event waits this long for the server when it closes. */
 const LEAVE_MS = 2_000;
 /** Ends a waiting take at `renewToken`. */
@@ -21,6 +23,8 @@ const RENEWED = new Error('the token was renewed');
 const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** @typedef {{open: Api.Delivery[], done: string[]}} Held Events without an outcome, and the ids of those that are done, but not acknowledged. */
+
+/** @typedef {{call: (events: Api.Delivery[], signal?: AbortSignal) => unknown, takesAll: boolean}} Handler Gets one event, or all of a take. */
 
 /** Thrown by the handler of `consume` for an event that no further try can help. The event becomes a dead letter at once. */
 export class Rejection extends Error {}
@@ -49,14 +53,14 @@ function millisecondsOf(duration) {
  * @param {string} stream
  * @param {string} name of the group
  * @param {string} consumer
- * @param {(event: Api.Delivery, signal?: AbortSignal) => unknown} onEvent
+ * @param {Handler} handler
  * @param {{[K in keyof Api.ConsumeOptions]: NonNullable<Api.ConsumeOptions[K]>}} options
  * @param {NonNullable<Api.ConsumeOptions['onState']>} onState
  * @param {(hasEvents: boolean) => Promise<void>} watch warns of the group's trouble
  * @returns {Api.Worker}
  */
-export function startWorker(stream, name, consumer, onEvent, options, onState, watch) {
-  const { url, token, useFetch, max = 1 } = options;
+export function startWorker(stream, name, consumer, handler, options, onState, watch) {
+  const { url, token, useFetch, max = handler.takesAll ? TAKEN_BATCH_MAX : 1 } = options;
   const onFailed = options.onFailed ?? ((event, failure) => console.warn(`event ${event.id} of '${stream}' failed`, failure));
   const onGap = options.onGap ?? (gap => console.warn(`group '${name}' has missed events of '${stream}'`, gap));
   const verbs = group(stream, name, { url, token, useFetch });
@@ -175,25 +179,29 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
     }
   }
 
-  /** @param {Api.Delivery} event */
-  async function handle(event) {
-    const drop = () => { held.open = held.open.filter(other => other !== event); };
+  /** @param {Api.Delivery[]} events */
+  async function handle(events) {
+    const [event] = events;
+    const ids = events.map(one => one.id);
+    const handled = new Set(events);
+    const drop = () => { held.open = held.open.filter(other => !handled.has(other)); };
     let lapsed = false;
     try {
-      await runHandler(onEvent, event, options.handlerTimeoutMs).finally(() => {
-        lapsed = Date.now() - extendedAt > ackWaitMs || !held.open.includes(event);
+      await runHandler(handler.call, [...events], options.handlerTimeoutMs).finally(() => {
+        lapsed = Date.now() - extendedAt > ackWaitMs || held.open[ids.length - 1] !== events.at(-1);
       });
       drop();
-      held.done.push(event.id);
+      held.done.push(...ids);
     } catch (failure) {
-      if (!(failure instanceof Postponement)) tell(onFailed, event, failure);
+      // The default is one warning for a batch.
+      if (!(failure instanceof Postponement)) (options.onFailed ? events : [event]).forEach(one => tell(onFailed, one, failure));
       const reason = reasonOf(failure);
       // In an ordered group, a release makes all held events due. So those before it are acknowledged first, and those behind it dropped.
       report = async () => {
         await acknowledge(held);
-        if (failure instanceof Rejection) await verbs.reject(consumer, [event.id], reason);
-        else if (failure instanceof Postponement) await verbs.postpone(consumer, [event.id], `${failure.delayMs}ms`);
-        else await release([event], { reason: reason || undefined, restUntried: ordered || undefined });
+        if (failure instanceof Rejection) await verbs.reject(consumer, ids, reason);
+        else if (failure instanceof Postponement) await verbs.postpone(consumer, ids, `${failure.delayMs}ms`);
+        else await release(events, { reason: reason || undefined, restUntried: ordered || undefined });
         drop();
         await extend(held);
       };
@@ -238,7 +246,7 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
       if (joined.settings.due_at || joined.settings.order_key) await watch(events.length > 0);
       if (isOver && events.length === 0) return tell(onState, 'ended', endOf(stream));
       idle = events.length === 0 && !more;
-      while (held.open.length > 0 && !closing.signal.aborted) await handle(held.open[0]);
+      while (held.open.length > 0 && !closing.signal.aborted) await handle(held.open.slice(0, handler.takesAll ? undefined : 1));
     }
   }
 
@@ -253,17 +261,17 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
 }
 
 /**
- * @param {(event: Api.Delivery, signal?: AbortSignal) => unknown} handler
- * @param {Api.Delivery} event
+ * @param {Handler['call']} handler
+ * @param {Api.Delivery[]} events
  * @param {number | undefined} timeoutMs after this time the handler counts as failed, and its signal aborts
  */
-async function runHandler(handler, event, timeoutMs) {
-  if (timeoutMs === undefined) return handler(event);
+async function runHandler(handler, events, timeoutMs) {
+  if (timeoutMs === undefined) return handler(events);
   const abort = new AbortController();
   const overdue = new Promise((_, reject) => abort.signal.addEventListener('abort', () => reject(abort.signal.reason)));
   const timer = setTimeout(() => abort.abort(errorOf('handler_timeout', `the handler took longer than ${timeoutMs} ms`)), timeoutMs);
   try {
-    return await Promise.race([overdue, handler(event, abort.signal)]);
+    return await Promise.race([overdue, handler(events, abort.signal)]);
   } finally {
     clearTimeout(timer);
   }

@@ -6,7 +6,7 @@ import { isTidemarks } from './network.js';
 import { checkTimeLimit, nameOf, optionsOf } from './options.js';
 import { endOf, errorOf, FINISHED, isAbsence, problemOf, tell } from './problems.js';
 import { addressOf } from './requests.js';
-import { LOOK_MS, pauseMs } from './retries.js';
+import { LOOK_MS, pauseMs, sleep } from './retries.js';
 import { SilenceWatch, whenOnline } from './silence.js';
 import { pauseAfterRefusal, recheckMs, sourceOf, tokenFailure, whenRenewed } from './tokens.js';
 import { openConnection } from './transports.js';
@@ -15,32 +15,46 @@ import { openConnection } from './transports.js';
 
 /** Characters of messages that may wait for a handler. Above this the connection is cut, and made again when the handler has caught up. */
 const BACKLOG_CHARS_MAX = 2 << 20;
+const FOLLOWED_BATCH_MAX = 1_000;
 /** After so long, a follower with a token warns that its stream may be refused rather than absent. The server doesn't say which. */
 const DOUBT_MS = 3_000;
-export const FOLLOW_OPTIONS = ['after', 'tail', 'filter', 'onSearched', 'awaitHandler', 'wait', 'onFinish', 'url', 'token', 'view', 'transport', 'onGap',
-  'onState', 'waitMs', 'useFetch'];
+export const FOLLOW_OPTIONS = ['after', 'tail', 'filter', 'newestBy', 'onSearched', 'awaitHandler', 'wait', 'onFinish', 'url', 'token', 'view', 'transport',
+  'onGap', 'onState', 'waitMs', 'useFetch'];
 
 /** @type {typeof Api.follow} */
 export function follow(stream, onEvent, given) {
+  return followIn(crowdFor(given), stream, onEvent, given);
+}
+
+/** @type {typeof Api.followBatches} */
+export function followBatches(stream, onBatch, given) {
+  const options = { ...optionsOf(given, FOLLOW_OPTIONS), awaitHandler: true, onFinish: given?.onFinish?.bind(given) };
+  return followIn(crowdFor(given), stream, onBatch, options, undefined, true);
+}
+
+/** @param {Api.FollowOptions | undefined} given */
+function crowdFor(given) {
   const { url, token, transport } = optionsOf(given, FOLLOW_OPTIONS);
-  return followIn(transport ? new Crowd(url, token, 'never') : Crowd.of(url, token), stream, onEvent, given);
+  return transport ? new Crowd(url, token, 'never') : Crowd.of(url, token);
 }
 
 /**
  * @param {Crowd} crowd has the token
  * @param {string} stream
- * @param {(event: Api.TidemarkEvent) => unknown} onEvent
+ * @param {(eventOrBatch: any) => unknown} onEvent
  * @param {Api.FollowOptions | undefined} given
  * @param {() => void} [onClose]
+ * @param {boolean} [takesBatches] true if `onEvent` gets lists of events
  * @returns {Api.Subscription}
  */
-export function followIn(crowd, stream, onEvent, given, onClose) {
+export function followIn(crowd, stream, onEvent, given, onClose, takesBatches) {
   const options = optionsOf(given, FOLLOW_OPTIONS);
   const name = nameOf(stream);
-  const { tail, filter, url, view, transport, awaitHandler, waitMs, wait = waitMs !== undefined } = options;
+  const { tail, filter, newestBy, url, view, transport, awaitHandler, waitMs, wait = waitMs !== undefined } = options;
   checkTimeLimit('waitMs', waitMs, 0);
   const { onGap } = options;
-  const onSearched = options.onSearched ?? (search => search.next && console.warn(`older events of '${stream}' weren't searched`, search));
+  const onSearched = options.onSearched ?? (search => (search.next || (newestBy && !search.complete))
+    && console.warn(`older events of '${stream}' weren't searched`, search));
   const onState = options.onState ?? ((state, problem) => {
     if (state === 'ended' && problem?.type !== FINISHED) console.error(`following '${stream}' ended: ${problem?.detail ?? problem?.title}`, problem);
     else if (problem?.type === NO_CONNECTION) console.error(`following '${stream}' waits: ${problem.detail}`, problem);
@@ -50,6 +64,8 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
   const backlog = inOrder();
   /** Ends the connection or the pause before the next one. */
   let disconnect = () => {};
+  /** @type {Api.TidemarkEvent[] | undefined} the batch that waits for the handler, and still takes events */
+  let batch;
   let closed = false;
   let greeted = false;
   let wasFull = false;
@@ -98,6 +114,30 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
     const before = renewals;
     if (awaitHandler) backlog.add(() => closed || renewals !== before || step(), chars);
     else step();
+  }
+
+  /**
+   * Queues a message. An event joins the last batch, until the handler gets that.
+   *
+   * @param {any} message
+   * @param {number} chars
+   */
+  function queueMessage(message, chars) {
+    if (!takesBatches || (message.type ?? 'event') !== 'event') {
+      batch = undefined;
+      return inTurn(() => deliver(message), chars);
+    }
+    if (!batch || batch.length === FOLLOWED_BATCH_MAX) {
+      const events = batch = /** @type {Api.TidemarkEvent[]} */ ([]);
+      // Messages that have already arrived are handled before a timer.
+      inTurn(() => sleep(0), 0);
+      inTurn(() => {
+        if (batch === events) batch = undefined;
+        return deliver({ id: events[0].id, cursor: events[events.length - 1].cursor }, events);
+      }, 0);
+    }
+    batch.push(message);
+    inTurn(() => {}, chars);
   }
 
   /** @param {Api.Problem} problem */
@@ -173,13 +213,14 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
 
   function connect() {
     disconnect();
+    batch = undefined;
     shown = sourceOf(crowd.token)?.current().catch(() => undefined);
     const hasSockets = typeof WebSocket === 'function';
     const trySocket = needsBytes ? failures % 2 === 0 : socketsWork || (failures % 2 === 0 && hasSockets);
     const bySocket = transport ? transport === 'websocket' : trySocket && !lacksRoute(true);
     silence.socketFellSilent = false;
     const start = subscription.cursor ? { after: subscription.cursor } : { tail };
-    const query = { ...start, view, filter, wait: asksToWait() || undefined };
+    const query = { ...start, view, filter, newest_by: newestBy, wait: asksToWait() || undefined };
     const address = addressOf(url, stream, bySocket ? 'subscribe' : 'events', query);
     /** @type {Api.Problem | undefined} */
     let problem;
@@ -223,7 +264,7 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
         socketsWork ||= bySocket;
         if (!needsBytes) awaitSocket();
       }
-      inTurn(() => deliver(message), chars);
+      queueMessage(message, chars);
       if (backlog.chars > BACKLOG_CHARS_MAX) {
         disconnect();
         inTurn(connect, 0);
@@ -274,8 +315,9 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
    * Hands a message to the program, and moves the cursor.
    *
    * @param {any} message
+   * @param {Api.TidemarkEvent[]} [events] the batch that the message stands for
    */
-  function deliver(message) {
+  function deliver(message, events) {
     /** @type {string} */
     const type = message.type ?? 'event';
     if (type === 'gap' && !onGap) {
@@ -287,7 +329,7 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
     const move = () => { subscription.cursor = message.cursor ?? subscription.cursor; };
     const endIfLast = () => type === 'finished' && end(endOf(stream));
     if (handler && awaitHandler) {
-      return (async () => handler(message))().then(move).then(endIfLast, cause => {
+      return (async () => handler(events ?? message))().then(move).then(endIfLast, cause => {
         const detail = `the handler failed at ${message.id ?? (type === 'gap' ? 'a gap' : 'the finish')}: ${cause?.message ?? cause}`;
         end({ ...problemOf('handler_failed', detail), cause });
       });

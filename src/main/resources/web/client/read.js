@@ -10,11 +10,11 @@ import { reading } from './retries.js';
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
 const TAIL_OPTIONS = ['url', 'token', 'before', 'filter', 'view', 'deadlineMs', 'signal', 'useFetch'];
-const READ_OPTIONS = ['url', 'token', 'after', 'before', 'from', 'to', 'order', 'limit', 'filter', 'view', 'onGap', 'deadlineMs', 'signal',
-  'useFetch'];
+const READ_OPTIONS = ['url', 'token', 'after', 'before', 'from', 'to', 'order', 'limit', 'filter', 'newestBy', 'view', 'onGap', 'deadlineMs',
+  'signal', 'useFetch'];
 const PAGE_EVENTS = 1_000;
 /** Further time for a page, which may have 16 MiB and come from object storage. */
-const PAGE_MS = 110_000;
+export const PAGE_MS = 110_000;
 
 /** @type {typeof Api.tail} */
 export async function tail(stream, n, given) {
@@ -49,12 +49,12 @@ function linesOfTail(text) {
  */
 export async function* read(stream, given) {
   const options = optionsOf(given, READ_OPTIONS);
-  const { url, after, before, from, to, order, limit = Infinity, filter, view, signal } = options;
+  const { url, after, before, from, to, order, limit = Infinity, filter, newestBy, view, signal } = options;
   if (!(limit >= 0)) throw unusable("the option 'limit' must be a number of events, from 0");
   const onGap = options.onGap ?? (gap => {
     throw errorOf('gap', `events of '${stream}' are missing (${gap.reason}); the option 'onGap' reads on`, { gap });
   });
-  const query = { after: after === 'earliest' ? undefined : after, before, from: timeOf(from), to: timeOf(to), order, filter, view };
+  const query = { after: after === 'earliest' ? undefined : after, before, from: timeOf(from), to: timeOf(to), order, filter, newest_by: newestBy, view };
   const descends = order === 'desc';
   for (let left = limit; left > 0;) {
     const address = addressOf(url, stream, 'events', { ...query, on_gap: 'continue', limit: Math.min(left, PAGE_EVENTS) });
@@ -76,7 +76,7 @@ export async function* read(stream, given) {
 }
 
 /** @param {Date | string | number | undefined} time */
-function timeOf(time) {
+export function timeOf(time) {
   return time instanceof Date ? time.toISOString() : time;
 }
 

@@ -14,6 +14,22 @@ const TROUBLE_MS = 10_000;
 
 /** @type {typeof Api.consume} */
 export function consume(stream, name, onEvent, given) {
+  return startWorkers(stream, name, { call: ([event], ...signal) => onEvent(event, ...signal), takesAll: false }, given);
+}
+
+/** @type {typeof Api.consumeBatches} */
+export function consumeBatches(stream, name, onBatch, given) {
+  return startWorkers(stream, name, { call: onBatch, takesAll: true }, given);
+}
+
+/**
+ * @param {string} stream
+ * @param {string} name of the group
+ * @param {import('./consume.js').Handler} handler
+ * @param {Api.ConsumeOptions | undefined} given
+ * @returns {Api.Worker}
+ */
+function startWorkers(stream, name, handler, given) {
   const options = optionsOf(given, CONSUME_OPTIONS, ". 'after' and 'filter' belong into 'settings'");
   if (!jsonOf(options.settings ?? {}, "the option 'settings'").startsWith('{')) throw unusable("the option 'settings' is an object such as { ack_wait: '1m' }");
   checkTimeLimit('handlerTimeoutMs', options.handlerTimeoutMs, 1);
@@ -25,7 +41,7 @@ export function consume(stream, name, onEvent, given) {
   let last;
   const watch = troubleWatch(stream, name, options);
   const workers = Array.from({ length: concurrency }, (_, at) => (
-    startWorker(stream, name, at === 0 ? consumer : `${consumer}-${at + 1}`, onEvent, options, (...change) => {
+    startWorker(stream, name, at === 0 ? consumer : `${consumer}-${at + 1}`, handler, options, (...change) => {
       const [state, problem] = change;
       if (last === 'ended' || (last === 'open' && state === 'open')) return;
       last = state;

@@ -1,12 +1,11 @@
 package dev.tidemark.cli;
 
+import dev.tidemark.cli.terminal.Table;
 import dev.tidemark.cli.terminal.Terminal;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Formats the response of {@code GET /v1/cluster} as tables for people. */
@@ -35,11 +34,11 @@ record ClusterTables(JsonObject status) {
                         + Objects.toString(status.getValue("format"), "unknown") + "\n");
         problems().forEach(problem -> text.append("problem: ").append(problem).append('\n'));
         return text + "\n"
-                + table(
+                + Table.of(
                         List.of("NODE", "STATE", "VERSION", "SHARDS", "MAY STOP"),
                         nodes().stream().map(ClusterTables::node).toList())
                 + "\n"
-                + table(
+                + Table.of(
                         List.of("SHARD", "OWNER", "FOLD LAG", "TIER LAG"),
                         objects("shards").stream().map(ClusterTables::shard).toList());
     }
@@ -65,25 +64,5 @@ record ClusterTables(JsonObject status) {
 
     private static String seconds(@Nullable Long ms) {
         return ms == null ? "-" : String.format(Locale.ROOT, "%.1fs", ms / 1e3);
-    }
-
-    private static String table(List<String> heading, List<List<String>> rows) {
-        List<List<String>> all = new ArrayList<>(List.of(heading));
-        rows.forEach(row -> all.add(row.stream().map(Terminal::inLine).toList()));
-        int[] widths = IntStream.range(0, heading.size())
-                .map(column -> all.stream()
-                        .mapToInt(row -> row.get(column).length())
-                        .max()
-                        .orElse(0))
-                .toArray();
-        StringBuilder text = new StringBuilder();
-        for (List<String> row : all) {
-            for (int column = 0; column < row.size() - 1; column++) {
-                text.append(row.get(column))
-                        .append(" ".repeat(widths[column] - row.get(column).length() + 2));
-            }
-            text.append(row.get(row.size() - 1)).append('\n');
-        }
-        return text.toString();
     }
 }

@@ -3,6 +3,7 @@ package dev.tidemark.cli;
 import dev.tidemark.cli.append.AppendCommand;
 import dev.tidemark.cli.append.ImportCommand;
 import dev.tidemark.cli.events.ConsumeCommand;
+import dev.tidemark.cli.events.CountCommand;
 import dev.tidemark.cli.events.EraseCommand;
 import dev.tidemark.cli.events.ExportCommand;
 import dev.tidemark.cli.events.ReadCommand;
@@ -117,6 +118,7 @@ public final class Main {
         commands.put("append", () -> command(new AppendCommand(terminal)));
         commands.put("tail", () -> command(new TailCommand(terminal)));
         commands.put("read", () -> command(new ReadCommand(terminal)));
+        commands.put("count", () -> command(new CountCommand(terminal)));
         commands.put("consume", () -> command(new ConsumeCommand(terminal)));
         commands.put("adopt", () -> command(new AdoptCommand(terminal)));
         commands.put("streams", () -> group(new StreamsCommand(terminal), StreamsCommand.SUBCOMMANDS));

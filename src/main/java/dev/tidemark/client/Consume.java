@@ -10,9 +10,13 @@ import org.jspecify.annotations.Nullable;
 public final class Consume {
     static final int EVENTS_MAX = 10_000;
     private static final int CONCURRENCY_MAX = 256;
+    private static final int BATCH_EVENTS = 100;
 
     final @Nullable String consumer;
-    final int max;
+
+    /** 0 for the default. */
+    private final int max;
+
     final Map<String, ?> settings;
     final boolean untilDone;
     final @Nullable Duration timeout;
@@ -41,7 +45,7 @@ public final class Consume {
      * with the earliest event.
      */
     public static Consume defaults() {
-        return new Consume(null, 1, Map.of(), false, null, null, 1);
+        return new Consume(null, 0, Map.of(), false, null, null, 1);
     }
 
     /**
@@ -49,6 +53,11 @@ public final class Consume {
      */
     public Consume as(String consumer) {
         return new Consume(consumer, max, settings, untilDone, timeout, waitMax, concurrency);
+    }
+
+    /** The most events of one take. */
+    int maxFor(Handler handler) {
+        return max > 0 ? max : handler instanceof BatchHandler ? BATCH_EVENTS : 1;
     }
 
     /** Sets the most events of one take, 1 to 10,000. The events of a take share one wait for the disk, and other workers can't get them meanwhile. */
@@ -89,7 +98,7 @@ public final class Consume {
     }
 
     /**
-     * Limits the time for one event. {@link Handler#handle} then runs on a thread of its own, which is interrupted at the limit. The delivery fails with a
+     * Limits the time for one event, or for one batch. {@link Handler#handle} then runs on a thread of its own, which is interrupted at the limit. The delivery fails with a
      * {@link java.util.concurrent.TimeoutException}. A call that hasn't ended 3 s later keeps running while the worker continues. The worker ends once 16 such
      * calls are running.
      */

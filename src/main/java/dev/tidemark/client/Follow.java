@@ -93,6 +93,16 @@ public final class Follow {
     }
 
     /**
+     * Delivers only the newest event of each key until {@link Subscriber#caughtUp}, and again while the subscriber has fallen behind. {@link
+     * #tail} then counts keys.
+     *
+     * @param path as for {@link ReadRange#newestBy}
+     */
+    public Follow newestBy(String path) {
+        return with("newest_by", Objects.requireNonNull(path));
+    }
+
+    /**
      * Waits for a stream that doesn't exist, and then begins with its first event. Without this option, such a subscription ends with status 404. A
      * subscription that starts {@link #after} a position gets the 404 even with this option, because the stream of that position is gone.
      */

@@ -28,6 +28,14 @@ final class FollowConnection {
         /** Handles one message. Returns the error if the server ends the connection with one, else null. */
         @Nullable
         TidemarkException receive(ServerSentEvents.Message message) throws Exception;
+
+        /** True if events wait for {@link #flush}. */
+        default boolean holdsEvents() {
+            return false;
+        }
+
+        /** Called if events wait, and no further message has arrived. */
+        default void flush() throws Exception {}
     }
 
     private final Http http;
@@ -126,13 +134,18 @@ final class FollowConnection {
         ServerSentEvents messages = new ServerSentEvents(response, MESSAGE_BYTES_MAX);
         while (!isCut(response)) {
             ServerSentEvents.Message message;
+            boolean mayWait = !receiver.holdsEvents();
             try {
-                message = messages.next();
+                message = mayWait ? messages.next() : messages.poll();
             } catch (IOException e) {
                 return broken(client, e);
             }
             if (response.equals(outdated)) {
                 return null;
+            }
+            if (message == null && !mayWait) {
+                receiver.flush();
+                continue;
             }
             if (message == null) {
                 String what = "the connection to " + http + " was ended";

@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -44,9 +45,13 @@ final class HandlerCalls {
     }
 
     /** Calls the handler. An error that concerns only this event, such as a failed assertion, becomes an exception. */
-    private void call(Event event) throws Exception {
+    private void call(List<Event> events) throws Exception {
         try {
-            handler.handle(event);
+            if (handler instanceof BatchHandler batches) {
+                batches.handleAll(events);
+            } else {
+                handler.handle(events.get(0));
+            }
         } catch (Error e) {
             if (e instanceof VirtualMachineError && !(e instanceof StackOverflowError)) {
                 throw e;
@@ -59,14 +64,14 @@ final class HandlerCalls {
     }
 
     /** Calls the handler. Throws the handler's exception, or {@link TimeoutException} at the time limit. */
-    void handle(Event event) throws Exception {
+    void handle(List<Event> events) throws Exception {
         if (limit == null) {
-            call(event);
+            call(events);
             return;
         }
-        FutureTask<Event> call = new FutureTask<>(() -> {
-            call(event);
-            return event;
+        FutureTask<List<Event>> call = new FutureTask<>(() -> {
+            call(events);
+            return events;
         });
         Thread thread = start(call);
         try {
@@ -84,6 +89,15 @@ final class HandlerCalls {
             thread.interrupt();
             thread.join(GRACE_MS);
             throw late;
+        }
+    }
+
+    /** Reports to the handler that its call has thrown. */
+    void failed(List<Event> events, Exception why) throws Exception {
+        if (handler instanceof BatchHandler batches) {
+            batches.failedAll(events, why);
+        } else {
+            handler.failed(events.get(0), why);
         }
     }
 

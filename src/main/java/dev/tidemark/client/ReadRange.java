@@ -104,6 +104,16 @@ public final class ReadRange {
         return parameter("filter", Objects.requireNonNull(condition));
     }
 
+    /**
+     * Selects only the newest event of each key in the range, and all events without a key. A {@link #filter} applies afterwards. Can't be
+     * combined with {@link #newest}: use {@link #newestFirst} and {@link #limit}.
+     *
+     * @param path such as {@code @.id} or {@code header("key")}
+     */
+    public ReadRange newestBy(String path) {
+        return parameter("newest_by", Objects.requireNonNull(path));
+    }
+
     /** Sets the view; {@link View#LIVE} by default. */
     public ReadRange view(View view) {
         return parameter("view", view.text());
@@ -120,7 +130,7 @@ public final class ReadRange {
     }
 
     /**
-     * Limits each wait for more of the response; there is no limit by default. After that time, the reader throws {@code connection_lost}. A read with a filter
+     * Limits each wait for more of the response; there is no limit by default. After that time, the reader throws {@code connection_lost}. A read with a filter or {@link #newestBy}
      * waits 5 s longer, because a search may be silent for that long.
      */
     public ReadRange silenceMax(Duration silenceMax) {
@@ -151,7 +161,9 @@ public final class ReadRange {
 
     /** Returns the time to wait for the response's head. A search may send the head only with its first heartbeat. */
     Duration headWithin(Duration responseWithin) {
-        return query.containsKey("filter") ? responseWithin.plus(SEARCH_SILENCE) : responseWithin;
+        return query.containsKey("filter") || query.containsKey("newest_by")
+                ? responseWithin.plus(SEARCH_SILENCE)
+                : responseWithin;
     }
 
     void gap(Gap gap) {

@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,29 +21,36 @@ final class Releases {
     }
 
     /**
-     * Releases, rejects or postpones an event for which the handler has thrown.
+     * Releases, rejects or postpones events for which the handler has thrown.
      *
      * @param settings the group's settings
-     * @param atOnce true to make the event due without a delay
-     * @return true if the event has become a dead letter
+     * @param atOnce true to make the events due without a delay
+     * @return the events that have become dead letters
      */
-    boolean failed(Event event, Throwable why, Map<String, String> settings, boolean atOnce) {
-        List<String> id = List.of(event.id());
+    List<Event> failed(List<Event> events, Throwable why, Map<String, String> settings, boolean atOnce) {
+        List<String> ids = events.stream().map(Event::id).toList();
         if (why instanceof Rejection rejection) {
-            return group.reject(consumer, id, rejection.reason()).count() > 0;
+            Group.Settled rejected = group.reject(consumer, ids, rejection.reason());
+            return events.stream()
+                    .filter(event -> !rejected.ignored().contains(event.id()))
+                    .toList();
         }
         if (why instanceof Postponement postponement) {
-            var unused = group.postpone(consumer, id, postponement.delay());
-            return false;
+            var unused = group.postpone(consumer, ids, postponement.delay());
+            return List.of();
         }
-        Map<String, Object> fields = new HashMap<>(Map.of("consumer", consumer, "ids", id, "reason", Reasons.of(why)));
+        Map<String, Object> fields = new HashMap<>(Map.of("consumer", consumer, "ids", ids, "reason", Reasons.of(why)));
         if (atOnce) {
             fields.put("delay", "0ms");
         }
         if ("true".equals(settings.get("ordered"))) {
             fields.put("rest_untried", true);
         }
-        return group.release(fields).number("dead", 0) > 0;
+        // The response has only their number. The events with the most deliveries die first.
+        return events.stream()
+                .sorted(Comparator.comparingLong(Event::deliveries).reversed())
+                .limit(group.release(fields).number("dead", 0))
+                .toList();
     }
 
     /** Releases events that no handler has received. */

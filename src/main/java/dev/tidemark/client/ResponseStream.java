@@ -143,27 +143,42 @@ final class ResponseStream extends InputStream implements BodyHandler<Void>, Flo
         return count;
     }
 
+    @Override
+    public int available() throws IOException {
+        while (end == null && !buffer.hasRemaining() && (buffers.hasNext() || signals.peek() instanceof Signal.Bytes)) {
+            boolean unused = advance();
+        }
+        return stopped ? 0 : buffer.remaining();
+    }
+
     /** True if there is a byte to read. Waits for one. */
     private boolean more() throws IOException {
         while (!buffer.hasRemaining()) {
-            if (buffers.hasNext()) {
-                buffer = buffers.next();
-                continue;
-            }
-            Flow.Subscription open = connection;
-            if (owed && open != null) {
-                owed = false;
-                open.request(1);
-            }
-            Signal signal = end == null ? take(silenceMsMax) : end;
-            if (signal instanceof Signal.Bytes bytes) {
-                buffers = bytes.buffers().iterator();
-                owed = true;
-            } else if (ended(signal)) {
+            if (!advance()) {
                 return false;
             }
         }
         return !stopped;
+    }
+
+    /** Moves to the next buffer, or waits for the next list of buffers. False at the end. */
+    private boolean advance() throws IOException {
+        if (buffers.hasNext()) {
+            buffer = buffers.next();
+            return true;
+        }
+        Flow.Subscription open = connection;
+        if (owed && open != null) {
+            owed = false;
+            open.request(1);
+        }
+        Signal signal = end == null ? take(silenceMsMax) : end;
+        if (signal instanceof Signal.Bytes bytes) {
+            buffers = bytes.buffers().iterator();
+            owed = true;
+            return true;
+        }
+        return !ended(signal);
     }
 
     private Signal take(long waitMs) throws IOException {

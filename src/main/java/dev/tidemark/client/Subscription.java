@@ -4,6 +4,8 @@ import dev.tidemark.client.wire.Backoff;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.ServerSentEvents;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -31,6 +33,9 @@ public final class Subscription implements AutoCloseable {
     private static final long LONGEST_WAIT_MS = 10_000;
     private static final String NOT_THE_PROTOCOL = "the server sent what isn't its protocol";
 
+    private static final int BATCH_EVENTS_MAX = 1_000;
+    private static final long BATCH_BYTES_MAX = 4 << 20;
+
     private final Http http;
     private final String stream;
     private final Follow from;
@@ -43,6 +48,11 @@ public final class Subscription implements AutoCloseable {
     // used by the subscription's thread only
     private final Backoff backoff = newBackoff();
     private final FollowConnection connection;
+
+    /** The events that wait for a {@link BatchSubscriber}, and their size. */
+    private final List<Event> batch = new ArrayList<>();
+
+    private long batchBytes;
     /** True if the stream was absent. All its events are then newer than this subscription, whatever start was chosen. */
     private boolean wasAbsent;
 
@@ -127,7 +137,25 @@ public final class Subscription implements AutoCloseable {
                 TidemarkException why = connection.once(
                         http.request(query(), "streams", stream, "events"),
                         from.silenceMsMax(http.rules),
-                        this::receive);
+                        new FollowConnection.Receiver() {
+                            @Override
+                            public @Nullable TidemarkException receive(ServerSentEvents.Message message)
+                                    throws Exception {
+                                return Subscription.this.receive(message);
+                            }
+
+                            @Override
+                            public boolean holdsEvents() {
+                                return !batch.isEmpty();
+                            }
+
+                            @Override
+                            public void flush() throws Exception {
+                                Subscription.this.flush();
+                            }
+                        });
+                // The next connection brings these events again.
+                dropBatch();
                 if (why != null && !closed()) {
                     long waitMs = pauseMs(why);
                     disconnected(why, waitMs);
@@ -211,6 +239,7 @@ public final class Subscription implements AutoCloseable {
     private @Nullable TidemarkException receive(ServerSentEvents.Message message) throws Exception {
         JsonFields fields = fieldsOf(message.data());
         if (message.type().equals("error")) {
+            flush();
             return TidemarkException.ofMessage(fields);
         }
         take(message.type(), fields, message.data());
@@ -222,12 +251,20 @@ public final class Subscription implements AutoCloseable {
         if (!type.equals("hello")) {
             backoff.reset();
         }
+        if (!type.equals(ServerSentEvents.UNNAMED)) {
+            flush();
+            if (closed()) {
+                return;
+            }
+        }
         switch (type) {
             case "hello" -> hello(fields);
             case ServerSentEvents.UNNAMED -> {
                 Event event = TidemarkException.parsing(NOT_THE_PROTOCOL, () -> new Event(fields, json));
                 // The message "finished" follows the finish.
-                if (!event.isFinish()) {
+                if (!event.isFinish() && subscriber instanceof BatchSubscriber) {
+                    addToBatch(event, json.length);
+                } else if (!event.isFinish()) {
                     subscriber.event(event);
                     cursor = event.cursor();
                 }
@@ -245,6 +282,29 @@ public final class Subscription implements AutoCloseable {
                 // A kind of message that later servers may send.
             }
         }
+    }
+
+    private void addToBatch(Event event, int bytes) throws Exception {
+        batch.add(event);
+        batchBytes += bytes;
+        if (batch.size() == BATCH_EVENTS_MAX || batchBytes >= BATCH_BYTES_MAX) {
+            flush();
+        }
+    }
+
+    /** Passes the waiting events to the subscriber. */
+    void flush() throws Exception {
+        if (!batch.isEmpty() && !closed() && subscriber instanceof BatchSubscriber batches) {
+            List<Event> events = List.copyOf(batch);
+            dropBatch();
+            batches.events(events);
+            cursor = events.get(events.size() - 1).cursor();
+        }
+    }
+
+    private void dropBatch() {
+        batch.clear();
+        batchBytes = 0;
     }
 
     private void hello(JsonFields fields) throws Exception {

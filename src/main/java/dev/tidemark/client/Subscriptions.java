@@ -254,6 +254,7 @@ public final class Subscriptions implements AutoCloseable {
                 to.take(ServerSentEvents.UNNAMED, Subscription.fieldsOf(event), event);
             }
         }
+        to.flush();
         return null;
     }
 

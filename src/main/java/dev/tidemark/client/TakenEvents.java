@@ -6,7 +6,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** The events of one take, until the server knows their outcome. Shared by the two threads of a {@link WorkerLoop}. */
 final class TakenEvents {
@@ -19,14 +18,16 @@ final class TakenEvents {
         events.forEach(event -> open.put(event.id(), event));
     }
 
-    /** The next event to work on; null if there is none. */
-    synchronized @Nullable Event next() {
-        return open.isEmpty() ? null : open.values().iterator().next();
+    /** The next events to work on, at most so many. */
+    synchronized List<Event> next(int most) {
+        return open.values().stream().limit(most).toList();
     }
 
-    synchronized void succeeded(Event event) {
-        open.remove(event.id());
-        handled.add(event.id());
+    synchronized void succeeded(List<Event> events) {
+        for (Event event : events) {
+            open.remove(event.id());
+            handled.add(event.id());
+        }
     }
 
     /** Removes events that the worker doesn't hold any more. */

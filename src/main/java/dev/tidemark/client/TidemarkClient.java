@@ -380,6 +380,23 @@ public final class TidemarkClient implements AutoCloseable {
         return subscription;
     }
 
+    /** Like {@link #subscribe}, for a subscriber that takes all events that have already arrived in one call. */
+    public Subscription subscribeBatches(String stream, Follow from, BatchSubscriber subscriber) {
+        return subscribe(stream, from, subscriber);
+    }
+
+    /** Counts a stream's events by time. A long scan takes several requests, whose figures are added up. */
+    public Counts counts(String stream, Count count) {
+        return Pages.of(
+                        after -> understood(
+                                call(http.request(count.parameter("after", after).query, "streams", stream, "counts")),
+                                JsonFields::of),
+                        page -> List.of(Counts.of(page)),
+                        page -> page.text("next"))
+                .reduce(Counts::and)
+                .orElseThrow();
+    }
+
     // ---- many streams
 
     /**
@@ -437,6 +454,11 @@ public final class TidemarkClient implements AutoCloseable {
         Worker worker = new Worker(group(stream, group), options, handler);
         worker.start();
         return worker;
+    }
+
+    /** Like {@link #consume(String, String, Consume, Handler)}, for a handler that takes all events of a take in one call. */
+    public Worker consumeBatches(String stream, String group, Consume options, BatchHandler handler) {
+        return consume(stream, group, options, handler);
     }
 
     /** Returns a handle for the operations on a group. This method sends no request. */

@@ -41,7 +41,7 @@ final class WorkerLoop {
         OF_A_LOST_RESPONSE
     }
 
-    private record Failure(Event event, Throwable why) {}
+    private record Failure(List<Event> events, Throwable why) {}
 
     private final Worker worker;
     private final Group retryingGroup;
@@ -179,8 +179,11 @@ final class WorkerLoop {
             if (foundNone && options.untilDone && isDone(retry(group::show))) {
                 return;
             }
-            for (Event event = takenEvents.next(); event != null && !isClosed(); event = takenEvents.next()) {
-                handle(event);
+            int most = handler instanceof BatchHandler ? Consume.EVENTS_MAX : 1;
+            for (List<Event> events = takenEvents.next(most);
+                    !events.isEmpty() && !isClosed();
+                    events = takenEvents.next(most)) {
+                handle(events);
             }
         }
     }
@@ -232,8 +235,9 @@ final class WorkerLoop {
         }
         unseen = Unseen.OF_A_LOST_RESPONSE;
         try {
-            Group.Taken taken =
-                    wait.isZero() ? group.take(consumer, options.max, wait, takenEvents.handled()) : await(wait);
+            Group.Taken taken = wait.isZero()
+                    ? group.take(consumer, options.maxFor(handler), wait, takenEvents.handled())
+                    : await(wait);
             unseen = Unseen.NONE;
             return taken;
         } catch (TidemarkException e) {
@@ -255,7 +259,7 @@ final class WorkerLoop {
         Runnable stopListening = group.credentials().whenDropped(() -> response.completeExceptionally(new Renewed()));
         Future<?> request = Nodes.inBackground(() -> {
             try {
-                Group.Taken taken = group.take(consumer, options.max, wait);
+                Group.Taken taken = group.take(consumer, options.maxFor(handler), wait);
                 if (!response.complete(taken)) {
                     lateGaps.addAll(taken.gaps());
                     releases.untried(taken.events().stream().map(Event::id).toList());
@@ -283,37 +287,37 @@ final class WorkerLoop {
         }
     }
 
-    private void handle(Event event) throws Exception {
+    private void handle(List<Event> events) throws Exception {
         try {
-            calls.handle(event);
+            calls.handle(events);
         } catch (NotTried e) {
             throw e;
         } catch (Error fatal) {
-            unreported = new Failure(event, fatal);
+            unreported = new Failure(events, fatal);
             throw fatal;
         } catch (Exception why) {
-            unreported = new Failure(event, why);
+            unreported = new Failure(events, why);
             if (!(why instanceof Postponement)) {
-                handler.failed(event, why);
+                calls.failed(events, why);
             }
-            refuse(event, why);
+            refuse(events, why);
             return;
         }
-        takenEvents.succeeded(event);
+        takenEvents.succeeded(events);
     }
 
     /**
-     * Reports a failed event to the server. In an ordered group, a release makes all held events due. So the earlier events are acknowledged first, and the
+     * Reports failed events to the server. In an ordered group, a release makes all held events due. So the earlier events are acknowledged first, and the
      * later ones are dropped.
      */
-    private void refuse(Event event, Exception why) throws Exception {
-        boolean dead = retry(() -> {
+    private void refuse(List<Event> events, Exception why) throws Exception {
+        List<Event> dead = retry(() -> {
             acknowledge(group, takenEvents);
-            return releases.failed(event, why, settings, false);
+            return releases.failed(events, why, settings, false);
         });
         unreported = null;
-        takenEvents.drop(List.of(event.id()));
-        if (dead) {
+        takenEvents.drop(events.stream().map(Event::id).toList());
+        for (Event event : dead) {
             handler.onDeadLetter(event, why);
         }
         var unused = retry(() -> {
@@ -390,7 +394,7 @@ final class WorkerLoop {
         boolean forget = options.consumer == null;
         try {
             if (unreported != null) {
-                boolean unused = releases.failed(unreported.event, unreported.why, settings, true);
+                var unused = releases.failed(unreported.events, unreported.why, settings, true);
             }
             // Leaving ends a waiting take. But one that is still on its way would join the group again.
             for (int waits = 0;
@@ -422,7 +426,7 @@ final class WorkerLoop {
             while (!over.await(everyMs, TimeUnit.MILLISECONDS)) {
                 TakenEvents now = takenEvents;
                 try {
-                    if (now.next() != null) {
+                    if (!now.next(1).isEmpty()) {
                         extend(now);
                         acknowledge(group, now);
                     }

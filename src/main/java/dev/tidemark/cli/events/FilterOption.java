@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option {@code --filter} of {@code tail} and {@code read}. The server validates the filter. */
+/** The option {@code --filter} of {@code tail}, {@code read} and {@code count}. The server validates the filter. */
 final class FilterOption {
     @Option(
             names = "--filter",
@@ -23,10 +23,15 @@ final class FilterOption {
     /** The filter; null without one. */
     @Nullable
     String text() {
+        return checked("--filter", text);
+    }
+
+    /** The text of an option that has a filter or a path. */
+    static @Nullable String checked(String option, @Nullable String text) {
         // The server can't name the cause if the whole URL is too long.
         int bytes = text == null ? 0 : text.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > Limits.FILTER_BYTES_MAX) {
-            throw CommandFailure.usage("--filter: has " + bytes + " bytes; allowed are " + Limits.FILTER_BYTES_MAX);
+            throw CommandFailure.usage(option + ": has " + bytes + " bytes; allowed are " + Limits.FILTER_BYTES_MAX);
         }
         return text;
     }

@@ -174,6 +174,11 @@ final class FollowRun implements Subscriber {
     }
 
     @Override
+    public void tailIncomplete(@Nullable String next) {
+        printer.note("the search for the first events has stopped early, so older ones may be missing");
+    }
+
+    @Override
     public void onFinish(String reason) {
         printer.note("the stream is finished: " + Problem.visible(reason));
     }

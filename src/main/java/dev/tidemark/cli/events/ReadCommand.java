@@ -28,6 +28,9 @@ public final class ReadCommand extends StreamCommand {
     private FilterOption filter = new FilterOption();
 
     @Mixin
+    private NewestOption newest = new NewestOption();
+
+    @Mixin
     private FinishOption finish = new FinishOption();
 
     @Option(names = "--limit", paramLabel = "N", description = "At most so many events (default: no limit).")
@@ -58,11 +61,11 @@ public final class ReadCommand extends StreamCommand {
             }
             Follow from = start.follow(server, name, terminal, Follow.earliest());
             new FollowRun(server.builder().build(), terminal, printer, start.waitLimit)
-                    .run(name, filter.of(from), filter.of(Follow.earliest()));
+                    .run(name, newest.of(filter.of(from)), newest.of(filter.of(Follow.earliest())));
             return;
         }
         TimeCheck times = new TimeCheck(terminal);
-        ReadRange range = start.of(filter.of(ReadRange.all()), times)
+        ReadRange range = start.of(newest.of(filter.of(ReadRange.all())), times)
                 .parameter("before", before)
                 .parameter("to", to == null ? null : TimeArgument.parameter(times.parseEnd("--to", to)))
                 .parameter("limit", finish.limit(limit == null ? null : Arguments.count("--limit", limit), printer))

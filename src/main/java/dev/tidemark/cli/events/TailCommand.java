@@ -65,8 +65,9 @@ public final class TailCommand implements Runnable {
     @Option(
             names = "-n",
             paramLabel = "N",
-            description = "Number of events (default: " + Limits.TAIL_DEFAULT
-                    + ", or all after the start if one is given). With --filter, it counts matches.")
+            description =
+                    "Number of events (default: " + Limits.TAIL_DEFAULT
+                            + ", or all after the start if one is given). With --filter, it counts matches, and with --newest-by keys.")
     private @Nullable String count;
 
     @Mixin
@@ -74,6 +75,9 @@ public final class TailCommand implements Runnable {
 
     @Mixin
     private FilterOption filter = new FilterOption();
+
+    @Mixin
+    private NewestOption newestBy = new NewestOption();
 
     @Mixin
     private FinishOption finish = new FinishOption();
@@ -103,6 +107,10 @@ public final class TailCommand implements Runnable {
             throw CommandFailure.usage(
                     "-n excludes --after and --from, which --since stands for: after a start, all events are printed");
         }
+        if (newestBy.isGiven() && !follow) {
+            throw CommandFailure.usage(
+                    "--newest-by needs --follow here; for the state alone, use: tidemark read STREAM --newest-by PATH");
+        }
         long wanted = count == null ? Limits.TAIL_DEFAULT : Long.parseLong(Arguments.count("-n", count));
         if (isPrefix && streams.size() > 1) {
             throw CommandFailure.usage("--prefix takes one prefix, and no names of streams");
@@ -119,7 +127,7 @@ public final class TailCommand implements Runnable {
         }
         long n = finish.newest(wanted, printer, server, name);
         int newest = (int) Math.min(n, Integer.MAX_VALUE);
-        if (condition != null && !start.isGiven()) {
+        if (condition != null && !start.isGiven() && !newestBy.isGiven()) {
             search(new NewestMatches(name, newest, view(), condition), printer);
             return;
         }
@@ -203,6 +211,6 @@ public final class TailCommand implements Runnable {
     }
 
     private Follow withOptions(Follow from) {
-        return filter.of(view == null ? from : from.view(view()));
+        return newestBy.of(filter.of(view == null ? from : from.view(view())));
     }
 }

@@ -3,6 +3,7 @@ package dev.tidemark.cli.terminal;
 import dev.tidemark.client.TidemarkException;
 import java.net.http.HttpConnectTimeoutException;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.LongUnaryOperator;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
@@ -74,13 +75,19 @@ public final class CommandFailure extends RuntimeException {
                 : refused(failed.detail());
     }
 
-    /** True if the server has refused the text of {@code --filter}. */
+    /** True if the server has refused the text of {@code --filter}, or of an option with a path. */
     public static boolean isAboutFilter(TidemarkException refused) {
-        return refused.status() == 400 && "filter".equals(refused.field("parameter"));
+        String parameter = refused.field("parameter");
+        return refused.status() == 400
+                && parameter != null
+                && Set.of("filter", "newest_by", "value", "by").contains(parameter);
     }
 
     public static CommandFailure wrongFilter(TidemarkException refused) {
-        return usage("--filter: " + refused.detail() + (refused.field("position") == null ? "" : "; " + QUOTE_FILTER));
+        String option = String.valueOf(refused.field("parameter")).replace('_', '-');
+        String quotes = option.equals("filter") ? QUOTE_FILTER : "in a shell, put the path in single quotes";
+        return usage(
+                "--" + option + ": " + refused.detail() + (refused.field("position") == null ? "" : "; " + quotes));
     }
 
     /** The failure that the client met, without the client's own exceptions around it. */

@@ -18,6 +18,10 @@ public final class ServerSentEvents {
     private final LineReader lines;
     private final int messageBytesMax;
 
+    // The message so far.
+    private String type = UNNAMED;
+    private byte @Nullable [] data;
+
     /** One message. Its data belong to the caller of {@link #next}. */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares messages
     public record Message(String type, byte[] data) {}
@@ -30,14 +34,24 @@ public final class ServerSentEvents {
 
     /** Waits for the next message; null at the end of the stream. */
     public @Nullable Message next() throws IOException {
-        String type = UNNAMED;
-        byte[] data = null;
-        for (byte[] line = lines.next(); line != null; line = lines.next()) {
+        return next(true);
+    }
+
+    /** The next message if it has arrived whole; otherwise null. */
+    public @Nullable Message poll() throws IOException {
+        return next(false);
+    }
+
+    private @Nullable Message next(boolean waits) throws IOException {
+        byte[] line;
+        while ((waits || lines.ready()) && (line = lines.next()) != null) {
             if (line.length == 0) {
-                if (data != null) {
-                    return new Message(type, data);
-                }
+                Message whole = data == null ? null : new Message(type, data);
                 type = UNNAMED;
+                data = null;
+                if (whole != null) {
+                    return whole;
+                }
                 continue;
             }
             int colon = colon(line);
