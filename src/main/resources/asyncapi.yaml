@@ -49,6 +49,11 @@ channels:
               type: string
               minLength: 1
               maxLength: 1024
+            newest_by:
+              description: A path, as in `/openapi.yaml`. Until `caught_up`, and after `fell_behind`, only the newest event of each key is delivered. `tail` then counts keys.
+              type: string
+              minLength: 1
+              maxLength: 1024
             batch:
               description: True to get several events in a message (`events`).
               type: boolean
@@ -255,13 +260,13 @@ components:
           generation: {type: string}
           session: {type: string}
           complete:
-            description: Only with `filter` and `tail`. False if the search for the newest matches has stopped early, or has met a gap.
+            description: Only with `tail`, and `filter` or `newest_by`. False if the search for the newest matches has stopped early, or has met a gap.
             type: boolean
           next:
-            description: Only with `filter` and `tail`. If the search has stopped early, the cursor to read on from with `order=desc&before=`; otherwise null.
+            description: Only with `tail`, and `filter` or `newest_by`. If the search has stopped early, the cursor to read on from with `order=desc&before=`; otherwise null.
             type: [string, 'null']
           searched:
-            description: Only with `filter` and `tail`. The number of `events` that the search has looked at, and the time `at` which it has stopped early.
+            description: Only with `tail`, and `filter` or `newest_by`. The number of `events` that the search has looked at, and the time `at` which it has stopped early.
             type: object
           cursor: {$ref: '#/components/schemas/Cursor'}
           seam: {$ref: '#/components/schemas/Seam'}
@@ -428,6 +433,7 @@ components:
           tail: {type: integer, minimum: 0, maximum: 10000}
           wait: {type: boolean}
           filter: {type: string, minLength: 1, maxLength: 1024}
+          newest_by: {type: string, minLength: 1, maxLength: 1024}
           view: {type: string, enum: [live, sealed]}
           slow: {type: string, enum: [archive, skip, close]}
           on_gap: {type: string, enum: [continue, close, stop]}

@@ -382,6 +382,15 @@ paths:
           schema: {type: string, enum: [asc, desc], default: asc}
         - $ref: '#/components/parameters/view'
         - $ref: '#/components/parameters/filter'
+        - name: newest_by
+          in: query
+          description: |
+            A path such as `@.id`, or `header("name")`. Leaves out each event for which the range has a later final event with the same
+            key. Events without a key are all delivered, and `filter` applies afterwards. A page may be empty while the server finds the
+            keys. In descending order, continue with `next` and not with an event's cursor, because `next` also has the range's end. A
+            subscription leaves events out only until `caught_up`, and while it has fallen behind; its `tail` counts keys. Too many
+            keys get 400.
+          schema: {type: string, minLength: 1, maxLength: 1024}
         - name: on_gap
           in: query
           description: What to do if events behind `after` were removed. `continue` begins at the earliest one and lists the gap.
@@ -790,6 +799,9 @@ paths:
         stripes or members, events may be counted in a nearby bucket, or missed where a stripe's writing begins or ends. Provisional events
         are counted up to 100,000 or 32 MiB; beyond that, their buckets aren't complete.
         An adopted stream whose ids aren't times gets 400.
+
+        With `filter`, `value` or `by`, the server reads every event instead. A response then ends after about 5 s, with `next`. Repeat
+        the request with that as `after`, and add up the buckets. More than 1,000 keys or 50,000 groups get 400.
       parameters:
         - name: from
           in: query
@@ -803,6 +815,19 @@ paths:
           in: query
           description: Greatest number of buckets. A bucket lasts whole milliseconds, so there may be fewer.
           schema: {type: integer, minimum: 1, maximum: 200, default: 60}
+        - $ref: '#/components/parameters/filter'
+        - name: value
+          in: query
+          description: A path such as `@.ms`, or `number(…)`. Adds the figures of the numbers there.
+          schema: {type: string, minLength: 1, maxLength: 1024}
+        - name: by
+          in: query
+          description: A path such as `@.service`, or `header("name")`. Adds a group for each key.
+          schema: {type: string, minLength: 1, maxLength: 1024}
+        - name: after
+          in: query
+          description: The `next` of the response before. The other parameters must stay the same.
+          schema: {type: string, minLength: 1}
         - $ref: '#/components/parameters/member'
       responses:
         '200':
@@ -1836,7 +1861,7 @@ components:
     Cursor:
       description: A reader's place in a stream. Don't take it apart.
       type: string
-      pattern: '^[123][0-9A-Za-z]{22,}$'
+      pattern: '^[123][0-9A-Za-z]{22,}(~[0-9A-Za-z]+)?$'
     Generation:
       description: Identity of the stream. A new stream of the same name has another one.
       type: string
@@ -1986,7 +2011,7 @@ components:
             type: {type: string, const: error}
 
     Searched:
-      description: How far a request with a filter has looked.
+      description: How far a request with a filter, `newest_by`, `value` or `by` has looked.
       type: object
       required: [events]
       additionalProperties: false
@@ -2155,7 +2180,7 @@ components:
         next:
           description: The cursor to go on from; null only if the end of the range was reached. With a filter, a page may be empty and still have one.
           type: [string, 'null']
-          pattern: '^[123][0-9A-Za-z]{22,}$'
+          pattern: '^[123][0-9A-Za-z]{22,}(~[0-9A-Za-z]+)?$'
         complete:
           description: True if the range ends with this page, and nothing is missing but the `gaps`. Otherwise ask for the `next` page, if there is one.
           type: boolean
@@ -2590,7 +2615,12 @@ components:
         to: {type: integer, format: int64, description: 'Unix milliseconds, exclusive.'}
         step_ms: {type: integer, format: int64, minimum: 1, description: Length of a bucket. The last one may be shorter.}
         exact: {type: boolean, description: Every bucket is exact.}
-        complete: {type: boolean, description: Every bucket is complete.}
+        complete: {type: boolean, description: 'Every bucket is complete, and there is no `next`.'}
+        next:
+          description: Only in a count that reads every event. Null if the range has no more.
+          type: [string, 'null']
+        searched: {$ref: '#/components/schemas/Searched'}
+        hint: {type: string, description: 'A sentence for people, if a path can name nothing in the copies of a collection.'}
         buckets:
           description: Oldest first.
           type: array
@@ -2603,8 +2633,35 @@ components:
               events: {$ref: '#/components/schemas/Count'}
               exact: {type: boolean, description: 'The bucket is complete, and each of its events was counted.'}
               complete:
-                description: False if events are known to be missing there, or a part couldn't be read. Events that retention has removed are no gap.
+                description: False if events are known to be missing there, or a part couldn't be read. Events that retention has removed are a gap only with `from` and one of `filter`, `value` and `by`.
                 type: boolean
+              value: {$ref: '#/components/schemas/Figures'}
+              groups:
+                description: Only with `by`. In the order of their keys.
+                type: array
+                items: {$ref: '#/components/schemas/KeyGroup'}
+
+    KeyGroup:
+      type: object
+      required: [key, events]
+      additionalProperties: false
+      properties:
+        key:
+          description: A string's text, or a number, true or false as it was written. Null for the events without a key.
+          type: [string, 'null']
+        events: {$ref: '#/components/schemas/Count'}
+        value: {$ref: '#/components/schemas/Figures'}
+
+    Figures:
+      description: Only with `value`. Exact up to 64 digits. `min` and `max` are null if there is no number.
+      type: object
+      required: [count, sum, min, max]
+      additionalProperties: false
+      properties:
+        count: {$ref: '#/components/schemas/Count'}
+        sum: {type: number}
+        min: {type: [number, 'null']}
+        max: {type: [number, 'null']}
 
     Audit:
       type: object

@@ -1234,3 +1234,52 @@ export async function aNameThatSpellsARouteIsRepeatedInAHeader({ deleteStream, s
   });
   same(named, ['a%2Fgroups', 'a%2Fevents', globalThis.location ? '' : 'a%2F7']);
 }
+
+export async function theStateComesInBatches({ appendAll, followBatches, read }, stream, { direct }) {
+  await appendAll(stream, numbers(3000).map(n => ({ k: n % 1500, n })), direct);
+  const state = numbers(1500).map(n => n + 1500);
+  const newest = [];
+  for await (const event of read(stream, { ...direct, newestBy: '@.k', order: 'desc' })) newest.unshift(event.data.n);
+  same(newest, state);
+
+  const batches = [];
+  const follower = watch(followBatches, stream, events => { batches.push(events); }, { ...direct, after: 'earliest', newestBy: '@.k' });
+  await follower.reaches('live');
+  follower.subscription.close();
+  same(batches.flat().map(event => event.data.n), state);
+  same([batches.length < 750, batches.every(batch => batch.length <= 1000)], [true, true]);
+
+  const cursors = [];
+  const failing = watch(followBatches, stream, async events => {
+    if (cursors.push(events.at(-1).cursor) === 2) throw new Error('the commit fails');
+  }, { ...direct, after: 'earliest' });
+  same(kindOf(await failing.reaches('ended')), 'handler_failed');
+  same(failing.subscription.cursor, cursors[0]);
+}
+
+export async function theResponsesOfALongCountAreAddedUp({ appendAll, counts }, stream, { direct }) {
+  await appendAll(stream, [{ k: 'b', v: 0.1 }, { v: 'text' }], direct);
+  const asked = [];
+  const thrice = async (fetch, address, request) => {
+    asked.push(new URL(address).searchParams.get('after'));
+    const page = await (await fetch(`${address}`.replace(/&?after=\w+/, ''), request)).json();
+    return Response.json({ ...page, next: asked.length < 3 ? `page${asked.length}` : null });
+  };
+  let all;
+  await replacing(globalThis, 'fetch', thrice, async () => {
+    all = await counts(stream, { ...direct, useFetch: true, buckets: 1, value: '@.v', by: '@.k' });
+  });
+  same(asked, [null, 'page1', 'page2']);
+  const [{ events, value, groups }] = all.buckets;
+  same([events, value, all.complete, all.searched.incomparable], [6, { count: 3, sum: 0.3, min: 0.1, max: 0.1 }, true, 3]);
+  same(groups.map(group => [group.key, group.events]), [['b', 3], [null, 3]]);
+}
+
+export async function aFailedBatchFailsEachOfItsEvents({ appendAll, consumeBatches, group }, stream, { direct }) {
+  await appendAll(stream, numbers(250), { ...direct, finish: 'done' });
+  const [sizes, failed] = [[], []];
+  await consumeBatches(stream, 'g', events => {
+    if (sizes.push(events.length) === 2) throw new Error('the commit fails');
+  }, { ...direct, settings: { max_deliveries: 1 }, onFailed: event => failed.push(event.data) }).done;
+  same([sizes, failed, (await group(stream, 'g', direct).show()).dead], [[100, 100, 50], numbers(100).map(n => n + 100), 100]);
+}

@@ -1,13 +1,14 @@
-// A stream's events over time, as bars. A click on a bar, or Enter, goes to its time.
+// A stream's events over time, or the matches of a search, as bars. A click on a bar, or Enter, goes to its time.
 
 // @ts-expect-error The build puts lit-html there.
 import { html, nothing, svg } from '../lit-html/lit-html.js';
-import { json, streamPath } from './api.js';
+import { streamPath } from './api.js';
+import { counted, keyList, totalsOf } from './counts.js';
 import { count, dateTime, duration, events, timeOf } from './format.js';
 
 /**
- * @typedef {{from: number, events: number, exact: boolean, complete: boolean}} Bucket
- * @typedef {{from: number, to: number, step_ms: number, exact: boolean, complete: boolean, buckets: Bucket[]}} Counts
+ * @typedef {import('./counts.js').Bucket} Bucket
+ * @typedef {import('./counts.js').Counts} Counts
  * @typedef {{earliest: string | null, frontier: string | null, tail: string | null, generation: string, appended: number}} Seam
  */
 
@@ -28,6 +29,7 @@ const PAUSE_MS = 5 * SECOND;
 const LONG_PAUSE_MS = MINUTE;
 const FEW_EVENTS = 20_000;
 const NOT_FOUND = 404;
+const COUNTING = 'Counting…';
 
 /**
  * The query for bars that begin at round local times and cover two times.
@@ -86,7 +88,7 @@ export class Chart {
   /** @type {Counts | null} */
   #counts = null;
   /** The sentence that stands in place of the bars, or below old ones. */
-  #said = 'Counting…';
+  #said = COUNTING;
   /** The state of the stream that was counted whole. */
   #counted = '';
   /** No count begins before this time of `performance.now()`. */
@@ -94,6 +96,15 @@ export class Chart {
   /** The bars that the keyboard and the pointer are on; negative for none. */
   #chosen = -1;
   #pointed = -1;
+  #filter = '';
+  /** True until the present search is counted. */
+  #isBlank = false;
+  /** The path of the key that is counted; empty for none. */
+  #by = '';
+  /** @type {import('./counts.js').Group[] | null} */
+  #totals = null;
+  /** @type {import('./visit.js').Visit | null} that of the count under way */
+  #run = null;
 
   /**
    * @param {import('./visit.js').Visit} visit
@@ -104,6 +115,26 @@ export class Chart {
     this.visit = visit;
     this.path = streamPath(stream, '/counts');
     this.pick = pick;
+  }
+
+  /**
+   * Drops the bars if other events are to be counted.
+   *
+   * @param {string} filter empty for all events
+   * @param {string} by
+   */
+  select(filter, by) {
+    if (filter !== this.#filter || by !== this.#by) {
+      this.#run?.end();
+      [this.#filter, this.#by] = [filter, by];
+      this.#totals = null;
+      this.#counted = '';
+      this.#notBefore = 0;
+      this.#said = COUNTING;
+      // Empty bars keep the list in its place.
+      this.#counts &&= { ...this.#counts, complete: true, buckets: this.#counts.buckets.map(({ from }) => ({ from, events: 0, exact: true, complete: true })) };
+      this.#isBlank = true;
+    }
   }
 
   /**
@@ -126,31 +157,39 @@ export class Chart {
     this.#notBefore = Infinity;
     const started = performance.now();
     let pause = PAUSE_MS;
+    const run = (this.#run = this.visit.part());
+    const filter = this.#filter && `&filter=${encodeURIComponent(this.#filter)}`;
     try {
-      /** @type {Counts} */
-      const counts = await json(this.visit, `${this.path}?${range(Math.min(first, last), last)}`);
-      this.#counts = seam.earliest ? counts : fromFirstEvent(counts);
+      const counts = await counted(run, `${this.path}?${range(Math.min(first, last), last)}${filter}`);
+      this.#counts = seam.earliest || filter ? counts : fromFirstEvent(counts);
+      this.#isBlank = false;
+      if (this.#by) {
+        this.visit.draw();
+        this.#totals = totalsOf(await counted(run, `${this.path}?buckets=1${filter}&by=${encodeURIComponent(this.#by)}`));
+      }
       this.#counted = counts.complete ? state : '';
       this.#said = '';
       pause = counts.exact && seam.appended <= FEW_EVENTS ? PAUSE_MS : LONG_PAUSE_MS;
     } catch (failure) {
-      const { status, message } = /** @type {Error & {status?: number}} */ (failure);
-      // The page itself reports a stream that doesn't exist.
-      this.#said = status === NOT_FOUND ? '' : `The events couldn’t be counted: ${message}`;
+      if (run.isOver) {
+        return;
+      }
+      const { status, message, problem } = /** @type {Error & {status?: number, problem?: {parameter?: string}}} */ (failure);
+      // The page itself reports a stream that doesn't exist, and a wrong filter.
+      this.#said = status === NOT_FOUND || problem?.parameter === 'filter' ? '' : `The events couldn’t be counted: ${message}`;
       pause = 3 * PAUSE_MS;
     }
+    run.end();
     const now = performance.now();
     this.#notBefore = now + Math.max(pause, 10 * (now - started));
     this.visit.draw();
   }
 
-  /**
-   * @param {number | null} here the time that the reader looks at
-   * @param {boolean} searching true if the list shows only the matches of a search
-   */
-  view(here, searching) {
+  /** @param {number | null} here the time that the reader looks at */
+  view(here) {
     const counts = this.#counts;
-    const said = this.#said ? html`<p class="quiet">${this.#said}</p>` : nothing;
+    const isCounting = this.#said === COUNTING;
+    const said = this.#said && !(counts && isCounting) ? html`<p class="quiet">${this.#said}</p>` : nothing;
     if (!counts) {
       return this.#said ? html`<div class="chart">${said}</div>` : nothing;
     }
@@ -160,18 +199,17 @@ export class Chart {
     const shown = buckets[this.#pointed] ? this.#pointed : chosen;
     const told = (/** @type {number} */ i) => `${moment(buckets[i].from, step)}: ${amount(buckets[i])}`;
     const notes = [
-      searching && 'not only the matches',
       buckets.some(bucket => bucket.complete && !bucket.exact) && 'estimated',
       !counts.complete && 'red parts may lack events',
     ];
-    const title = [`${searching ? 'All events' : 'Events'} per ${length(step)}`, ...notes].filter(Boolean).join(', ');
+    const title = [`${this.#filter ? 'Matches' : 'Events'} per ${length(step)}`, ...notes].filter(Boolean).join(', ');
     const mark = here === null ? -1 : (here - counts.from) / step;
     const top = buckets.find(bucket => bucket.events === most);
     const peak = top ? `peak ${top.exact ? '' : 'about '}${count(rounded(top))}` : '';
     return html`<div class="chart">
       <p class="caption">
         <span>${title}</span>
-        <span class="readout">${shown >= 0 ? told(shown) : peak}</span>
+        <span class="readout">${isCounting ? COUNTING : this.#isBlank ? '' : shown >= 0 ? told(shown) : peak}</span>
       </p>
       <div
         class="bars" tabindex="0" role="slider" aria-label="Events over time. Enter goes to the chosen time"
@@ -188,7 +226,7 @@ export class Chart {
         </svg>
       </div>
       <p class="caption times"><span>${moment(counts.from, step)}</span><span>${moment(counts.to, step)}</span></p>
-      ${said}
+      ${this.#totals ? keyList(this.#totals) : nothing} ${said}
     </div>`;
   }
 

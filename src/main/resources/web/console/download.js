@@ -47,7 +47,7 @@ export class Download {
 
   /** @param {Record<string, string>} to */
   go(to) {
-    const subject = JSON.stringify([to.search, to.case, isChosen(to) && [to.from, to.last, to.after]]);
+    const subject = JSON.stringify([to.search, to.case, to.newest, isChosen(to) && [to.from, to.last, to.after]]);
     if (subject !== this.#subject) {
       this.#subject = subject;
       this.#wholeStream = null;
@@ -64,8 +64,8 @@ export class Download {
     if (this.#running) {
       return;
     }
-    const { search = '', after, before, from, last } = place();
-    const pages = new Pages(this.stream, filterOf(search, place()), this.#isWhole ? {} : { after, before, from, last });
+    const { search = '', newest, after, before, from, last } = place();
+    const pages = new Pages(this.stream, filterOf(search, place()), this.#isWhole ? {} : { after, before, from, last }, newest);
     const made = (this.#running = new Export(this.visit.part(), pages, format, this.inWords));
     const subject = this.#subject;
     this.visit.draw();
@@ -103,7 +103,7 @@ export class Download {
     };
     return html`<div class="download" role="group" aria-label="Download">
       <p>
-        <b>${now.search ? 'The matches' : 'The events'} ${(!this.#isWhole && range) || 'of the whole stream'}.</b>
+        <b>${now.search ? 'The matches' : 'The events'}${now.newest ? ', the newest of each key,' : ''} ${(!this.#isWhole && range) || 'of the whole stream'}.</b>
         A file has at most ${events(EVENTS_MAX)} or about ${CHARACTERS_MAX >> 20} MiB.
       </p>
       ${range ? html`<label><input type="checkbox" .checked=${this.#isWhole} @change=${choose}> Whole stream</label>` : nothing}
@@ -134,7 +134,7 @@ function rangeOf({ after, before, from, last }, rows) {
 
 /** @param {Export} running */
 function progress({ events: read, pages }) {
-  return `Reading: ${events(read)} so far${pages.filter ? `, of ${count(pages.looked)} that were searched` : ''}.`;
+  return `Reading: ${events(read)} so far${pages.isSearch ? `, of ${count(pages.looked)} that were searched` : ''}.`;
 }
 
 /**

@@ -39,8 +39,11 @@ export class Pages {
    * @param {string} stream
    * @param {string} filter empty for none
    * @param {Range} range
+   * @param {string} [newestBy] the path of the key, for only the newest event of each
    */
-  constructor(stream, filter, range) {
+  constructor(stream, filter, range, newestBy = '') {
+    this.newestBy = newestBy;
+    this.isSearch = Boolean(filter || newestBy);
     this.stream = stream;
     this.filter = filter;
     this.range = range;
@@ -56,15 +59,19 @@ export class Pages {
    */
   async read(most, visit) {
     const limit = Math.min(most, LIMIT_MAX);
-    const before = this.#next ?? (this.range.last ? undefined : this.range.before);
-    if (this.backwards && !before) {
+    let before = this.#next ?? (this.range.last ? undefined : this.range.before);
+    if (this.newestBy && before && !this.#next) {
+      // The newer pages must replace events too, as with the server's own `next`.
+      before += `~${(await read(visit, streamPath(this.stream, '/tail?n=0'))).json().cursor}`;
+    }
+    if (this.backwards && !before && !this.newestBy) {
       // Only a filtered tail lists its gaps. Pages always do.
       return this.#tail(this.filter ? limit : 1, visit);
     }
     const { after, from } = this.range;
     const start = this.#next ? { after: this.#next } : from ? { from } : after === 'earliest' ? {} : { after };
-    const query = { limit, on_gap: 'continue', ...(this.backwards ? { order: 'desc', before } : start) };
-    const page = await this.#ask('/events', query, visit);
+    const query = { limit, on_gap: 'continue', ...(this.backwards ? { order: 'desc', ...(before && { before }) } : start) };
+    const page = await this.#ask('/events', { ...query, ...(this.newestBy && { newest_by: this.newestBy }) }, visit);
     this.complete &&= page.complete || (page.next !== null && !page.hint);
     if (page.hint && !page.complete) {
       this.cause = `The server says: ${page.hint}.`;

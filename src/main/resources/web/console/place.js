@@ -49,6 +49,6 @@ export function disown() {
 
 /** The address of another part of the present stream. The search, the look of the list and the opened group stay. */
 export function within(parts) {
-  const { stream, search, case: letterCase, columns, group, letters } = place();
-  return link({ stream, search, case: letterCase, columns, group, letters, ...parts });
+  const { stream, search, case: letterCase, newest, by, columns, group, letters } = place();
+  return link({ stream, search, case: letterCase, newest, by, columns, group, letters, ...parts });
 }

@@ -5,6 +5,9 @@ const LITERAL_MAX = 300;
 /** A phrase in straight, curly or angle quotes, or else a word. Phones and editors replace straight quotes. */
 const TERM = /(?:"([^"]+)"|["“”„«»]([^"“”„«»]+)["“”«»]|[‘‚](.+?)[’‘])(?=\s|$)|\S+/g;
 
+/** A filter that ends with a condition as {@link conditionOf} and {@link headerCondition} write it. */
+const LAST_VALUE = /^(?:(.*) && )?(@(?:\.\w+|\[(?:\d+|'(?:[^'\\]|\\.)*')\])+|header\("[^"]+"\)) == (?:"(?:[^"\\]|\\.)*"|[\w.+-]+)$/s;
+
 /**
  * True if a search is a filter: it begins with `@`, `!`, `(` or a function. Any other search is words.
  *
@@ -84,4 +87,14 @@ export function narrowed(search, condition, place) {
     return `(${filter}) && ${condition}`;
   }
   return ` && ${filter} && `.includes(` && ${condition} && `) ? filter : `${filter} && ${condition}`;
+}
+
+/**
+ * The path of the value that was chosen last, and the search without its condition. Null if a search doesn't end with one.
+ *
+ * @param {string} search
+ */
+export function lastChosen(search) {
+  const [, rest = '', path] = (isFilter(search) && LAST_VALUE.exec(search)) || [];
+  return path ? { path, rest } : null;
 }

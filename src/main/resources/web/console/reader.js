@@ -94,7 +94,7 @@ export class Reader {
   #begin(to) {
     this.#stop();
     this.#shown = key(to);
-    this.#mode = PARTS.some(part => to[part]) ? 'page' : 'live';
+    this.#mode = PARTS.some(part => to[part]) || place().newest ? 'page' : 'live';
     this.#resume = null;
     this.#said = '';
     this.#heldAt = 0;
@@ -108,7 +108,7 @@ export class Reader {
     // Of the last N events, the list shows the first ones.
     const most = range.last ? ROWS : Infinity;
     const taken = items => take(items.slice(0, most).map(item => (typeof item === 'string' ? apart(item) : item)));
-    this.#search = new Search(this.visit, new Pages(this.stream, this.#filter, range), Number(range.last) || ROWS, taken);
+    this.#search = new Search(this.visit, new Pages(this.stream, this.#filter, range, place().newest), Number(range.last) || ROWS, taken);
     this.#search.run();
   }
 
@@ -248,6 +248,8 @@ export class Reader {
   #toggle() {
     if (this.#mode === 'live') {
       this.#hold();
+    } else if (place().newest) {
+      this.#newest();
     } else {
       this.#goOn();
     }
@@ -275,7 +277,7 @@ export class Reader {
       ${this.box.view(this.#search)}
       <div class="tools">
         <button class="hold ${live ? '' : 'main'}" title="Space" ?disabled=${live && !this.#feed} @click=${() => this.#toggle()}>${
-          live ? 'Hold' : 'Go on'
+          live ? 'Hold' : place().newest ? 'Refresh' : 'Go on'
         }</button>
         <button class="older" @click=${older} ?disabled=${!first}>Older</button>
         <button class="newer" @click=${newer} ?disabled=${!last || live}>Newer</button>
@@ -319,7 +321,7 @@ export class Reader {
       return this.#said;
     }
     // A search reports below its field.
-    if (search && !this.#filter && (search.failure || !search.pages.complete)) {
+    if (search && !search.pages.isSearch && (search.failure || !search.pages.complete)) {
       return search.failure?.message ?? `${search.pages.cause} Events may be missing here.`;
     }
     return this.#mode === 'page' ? this.#ofPage(search) : this.#mode === 'held' ? this.#ofHeld() : this.#ofFeed(this.#feed);
@@ -327,6 +329,9 @@ export class Reader {
 
   #ofPage({ state }) {
     const { first } = this.rows;
+    if (first && place().newest) {
+      return 'The newest event of each key, and the events without one. Not live.';
+    }
     if (first) {
       return first.message.at ? `From ${dateTime(first.message.at)} on.` : 'Held. Nothing gets lost: Go on resumes here.';
     }
@@ -360,4 +365,5 @@ const key = to =>
     .filter(part => to[part])
     .map(part => `${part}=${to[part]}`)
     .concat(to.search && place().case ? [place().case] : [])
+    .concat(place().newest ? [`newest=${place().newest}`] : [])
     .join('&');

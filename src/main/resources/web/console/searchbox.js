@@ -2,8 +2,8 @@
 
 // @ts-expect-error The build puts lit-html there.
 import { html, nothing } from '../lit-html/lit-html.js';
-import { go, place, within } from './place.js';
-import { isFilter, narrowed } from './query.js';
+import { changed, go, place, within } from './place.js';
+import { isFilter, lastChosen, narrowed } from './query.js';
 
 /** Characters that are shown on each side of an error. */
 const AROUND = 40;
@@ -81,14 +81,15 @@ export class SearchBox {
         <button type="button" class="case" aria-pressed=${ignoresCase() && !isFilter(this.input.value)}
           ?disabled=${isFilter(this.input.value)} @click=${() => this.#switchCase()}>Ignore case</button>
       </form>
-      <div id="searched">${!search?.pages.filter ? nothing : isWrong ? mistake(search) : this.#progress(search)}</div>
+      <div id="searched">${!search?.pages.isSearch ? nothing : isWrong ? mistake(search) : this.#progress(search)}</div>
+      ${summaries()}
     `;
   }
 
   /** @param {import('./search.js').Search} search */
   #progress(search) {
     const runs = search.state === 'running';
-    const isFruitless = search.matches === 0 && search.pages.looked > 0 && !runs && !search.isFurther;
+    const isFruitless = search.matches === 0 && search.pages.looked > 0 && search.pages.filter !== '' && !runs && !search.isFurther;
     const hint = isFilter(this.#shown)
       ? ' Upper and lower case differ, and so do 5 and "5".'
       : `${ignoresCase() ? '' : ' Upper and lower case differ.'} Each word was searched as text; a filter begins with @, as in @.level == "error".`;
@@ -101,6 +102,24 @@ export class SearchBox {
       <button @click=${act}>${name}</button>
     </div>`;
   }
+}
+
+/** Offers the two summaries for the value that was chosen last, and shows those that are on. */
+function summaries() {
+  const { search = '', newest, by } = place();
+  const chosen = lastChosen(search);
+  const offers = chosen && html`
+    <code>${chosen.path}</code>
+    <button class="newest-by" @click=${() => go(within({ search: chosen.rest, newest: chosen.path }))}>Newest of each</button>
+    <button class="count-by" @click=${() => go(within({ search: chosen.rest, by: chosen.path }))}>Count by</button>`;
+  const on = (/** @type {string} */ name, /** @type {string} */ path, /** @type {string} */ without) =>
+    html`<button aria-pressed="true" title="Turn off" @click=${() => go(without)}>${name} <code>${path}</code> ×</button>`;
+  return chosen || newest || by
+    ? html`<div class="summaries" role="group" aria-label="Summaries">
+        ${newest ? on('Newest of each', newest, within({ newest: '' })) : nothing} ${by ? on('Count by', by, changed({ by: '' })) : nothing}
+        ${offers ?? nothing}
+      </div>`
+    : nothing;
 }
 
 /**

@@ -13,6 +13,7 @@ import { Life } from './life.js';
 import { Newest } from './newest.js';
 import { changed, go, replace, within } from './place.js';
 import { Poll } from './poll.js';
+import { filterOf } from './query.js';
 import { Rates } from './rates.js';
 import { Reader } from './reader.js';
 import { SettingsForm } from './settings.js';
@@ -56,6 +57,8 @@ export class StreamScreen {
       return;
     }
     this.reader.go(place);
+    this.chart.select(filterOf(place.search ?? '', place), place.by ?? '');
+    this.chart.follow(this.#stream.seam);
     this.groups.choose(place.group, place.letters);
     if (this.#opened?.id !== place.event) {
       this.#opened?.visit.end();
@@ -184,7 +187,7 @@ export class StreamScreen {
       ${seam.last_fold.outcome === 'failed' ? html`<p class="trouble">The last fold failed: ${seam.last_fold.reason}</p>` : nothing}
       ${adopted ? source(adopted) : nothing} ${members ? spread(members, seam.missing_members) : nothing}
       <div class="overview">
-        ${this.chart.view(here, Boolean(this.place.search))}
+        ${this.chart.view(here)}
         ${
           timeOf(seam.tail) === null
             ? nothing

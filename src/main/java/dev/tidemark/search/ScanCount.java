@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * another request continues it. Used once, on the client's event loop.
  */
 public final class ScanCount {
-    static final long SCAN_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    /** Below the 5 s after which the console calls a response late. */
+    private static final long SCAN_NS_MAX = TimeUnit.MILLISECONDS.toNanos(4_500);
 
     /** The text of {@link Counted#next}: a cursor, and the two times of the range, which must stay the same. */
     private static final Pattern NEXT = Pattern.compile("(\\w+)~(\\d{1,18})~(\\d{1,18})");

@@ -1,5 +1,9 @@
 /**
- * Reads with a filter, and counts by time, on top of plain reads. So they work for every kind of stream.
+ * Reads with a filter or {@code newest_by}, and counts by time, on top of plain reads. So they work for every kind of stream,
+ * and store nothing.
+ *
+ * <p><b>A key index is only a cache.</b> {@code NewestScan} asks {@code KeyIndexes} for one {@code KeyWindow} at a time, and keeps
+ * nothing else. An erasure, a loss or a new generation drops the index, so warm and cold reads are equal.
  *
  * <p><b>A tail reads upwards from the frontier before it searches backwards.</b> That read yields an exact cursor, also
  * among provisional events.

@@ -45,6 +45,8 @@ class JavaScriptIT {
 
     private static final List<String> EVERYWHERE = List.of(
             "retriesStoreOnce",
+            "theStateComesInBatches",
+            "theResponsesOfALongCountAreAddedUp",
             "anIdempotencyKeyGoesAloneAndHoldsForARepeatedCall",
             "appendsKeepTheTokenOfTheUserWhoCalledThem",
             "aNameThatSpellsARouteIsRepeatedInAHeader",
@@ -95,6 +97,7 @@ class JavaScriptIT {
     private static final List<String> OF_GROUPS = List.of(
             "aWorkerAcknowledgesRetriesAndRejects",
             "aPostponementIsNoFailure",
+            "aFailedBatchFailsEachOfItsEvents",
             "workersEndWithTheirStream",
             "aSlowWorkerKeepsItsEventsAndGivesTheRestBack",
             "aWorkerRefusesMisplacedOptionsAndTellsWhyItEnds",

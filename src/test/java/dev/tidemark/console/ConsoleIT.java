@@ -440,7 +440,7 @@ class ConsoleIT {
         page.awaits("document.querySelectorAll('.events [role=option]').length === 1");
 
         open("#stream=charted&search=40");
-        page.awaitText("All events per 1 min, not only the matches");
+        page.awaitText("Matches per 1 min");
         page.press("Home");
         page.press("Enter");
         page.awaits("location.hash.includes('search=40') && location.hash.includes('from=" + firstMs + "')");

@@ -69,7 +69,7 @@ class GuidesIT {
     void theTutorialAndThePagesThatUseItsServer() throws IOException {
         need(Program.CURL, Program.JQ);
         follow("docs/tutorial.md", "README.md", "docs/http.md", "docs/shared-requests.md", "docs/groups.md");
-        follow("docs/workers.md", "docs/logs.md", "docs/retention.md");
+        follow("docs/workers.md", "docs/logs.md", "docs/counts.md", "docs/retention.md");
     }
 
     @Test
@@ -181,6 +181,17 @@ class GuidesIT {
         String token = reader.terminals().run("echo \"$reader\"").strip();
         browser.open(page.replace("wait: true,", "wait: true, token: '" + token + "',") + RELOAD_ONCE);
         awaitFeed("Hello\nAgain\nMembers only\n");
+    }
+
+    @Test
+    @Nightly
+    void aLiveTableResumesAfterAReload() throws IOException {
+        need(Program.CHROMIUM);
+        follow("docs/state.md");
+        browser.open(Files.readString(folder.resolve("site/index.html")) + RELOAD_ONCE.replace("'feed'", "'orders'"));
+        awaitFeed("1paid2open");
+        var unused = reader.terminals().run("echo '{\"id\":2,\"status\":\"sent\"}' | tidemark append sales");
+        awaitFeed("1paid2sent");
     }
 
     private void awaitFeed(String text) {
