@@ -401,4 +401,29 @@ class ConsoleSearchIT {
             page.open("about:blank");
         }
     }
+
+    @Test
+    void aChosenValueOffersTheNewestOfEachAndItsCounts() {
+        append(
+                "state",
+                IntStream.range(0, 1_000)
+                        .mapToObj(n -> "{\"id\":" + n % 450 + ",\"n\":" + n + ",\"kind\":\"<b>" + n % 3 + "\"}")
+                        .toArray(String[]::new));
+        open("state", "@.id == 7");
+        page.awaitText("Matches per");
+        page.awaits("rows().length === 3");
+        page.click(".newest-by");
+        page.awaits(
+                "location.hash.includes('newest=%40.id') && !location.hash.includes('search') && rows().length === 400");
+        page.click(".older");
+        page.awaits("rows().length === 50");
+
+        load(SERVER.url() + "/#stream=state&newest=%40.id&search="
+                + URLEncoder.encode("@.n < 600 && @.kind == \"<b>1\"", StandardCharsets.UTF_8));
+        page.awaits("rows().length === 17");
+        page.click(".count-by");
+        page.awaits(
+                "document.querySelector('.keys')?.innerText.replace(/\\s+/g, ' ') === '<b>0 200 <b>1 200 <b>2 200'");
+        page.awaits("rows().length === 50");
+    }
 }

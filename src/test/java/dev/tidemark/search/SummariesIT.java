@@ -37,7 +37,7 @@ class SummariesIT {
     @Test
     void aProvisionalEventReplacesNone() {
         Api api = SERVER.api();
-        assertEquals(201, api.put("windowed", "{\"acceptance_window\":\"1h\"}").status());
+        assertEquals(201, api.put("windowed", "{\"acceptance_window\":\"1m\"}").status());
         SummaryChecks.append(api, "windowed", 0, 9);
         assertEquals(
                 9,
