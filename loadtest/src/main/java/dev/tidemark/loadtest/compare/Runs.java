@@ -30,6 +30,7 @@ import dev.tidemark.loadtest.compare.server.StartRun;
 import dev.tidemark.loadtest.compare.streams.CollectionRun;
 import dev.tidemark.loadtest.compare.streams.QuietRun;
 import dev.tidemark.loadtest.compare.streams.StreamsRun;
+import dev.tidemark.loadtest.compare.summaries.SummariesRun;
 import dev.tidemark.loadtest.compare.systems.Comparison;
 import java.io.IOException;
 import java.util.List;
@@ -116,6 +117,12 @@ final class Runs {
                             "filters",
                             headed("Filters", (options, head) -> new FilterRun(options).run(head)),
                             "searches of --events flights, latency beside them, subscribers with filters, in turns")
+                    .defaults("--seconds 3")
+                    .fixed("--payloads flights"),
+            new Run(
+                            "summaries",
+                            headed("Summaries", (options, head) -> new SummariesRun(options).run(head)),
+                            "newest_by beside NATS, counts of --events flights beside DuckDB, and searches backwards, in turns")
                     .defaults("--seconds 3")
                     .fixed("--payloads flights"),
             new Run(
