@@ -17,7 +17,8 @@ public final class Figures {
         events++;
         if (number != null) {
             count++;
-            sum = sum.add(number, Measure.PRECISION);
+            // Adding with a precision would turn each number into a BigInteger.
+            sum = sum.add(number).round(Measure.PRECISION);
             min = min == null ? number : min.min(number);
             max = max == null ? number : max.max(number);
         }

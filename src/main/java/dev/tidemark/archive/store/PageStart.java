@@ -4,6 +4,7 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
+import dev.tidemark.event.ContentType;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Position;
@@ -144,7 +145,7 @@ public final class PageStart {
             return take(block.last(), 1);
         }
         if (takesWholeBlocks && !block.first().isBefore(from)) {
-            return take(block.first(), block.inflatedBytes());
+            return take(block.first(), block.inflatedBytes() + block.count() * ArchivePage.weight(ContentType.JSON, 0));
         }
         BlockRows rows = Excerpt.inflate(block);
         for (int i = rows.count() - 1; i >= 0; i--) {

@@ -25,7 +25,8 @@ public final class ByteScan {
         return (word - ONES) & ~word & HIGHS;
     }
 
-    private static long word(byte[] bytes, int at) {
+    /** Eight bytes, the first one in the lowest bits. */
+    public static long word(byte[] bytes, int at) {
         return (long) WORD.get(bytes, at);
     }
 
@@ -49,19 +50,36 @@ public final class ByteScan {
         return first((char) (one & 0xff), (char) (other & 0xff), bytes, from, to);
     }
 
+    /** A word may reach beyond {@code to}, which spares short texts the loop over single bytes. */
     private static int first(char one, char other, byte[] bytes, int from, int to) {
         int at = from;
-        for (; at + 8 <= to; at += 8) {
+        for (; at < to && at <= bytes.length - 8; at += 8) {
             long word = word(bytes, at);
             long found = zeros(word ^ (ONES * one)) | zeros(word ^ (ONES * other));
             if (found != 0) {
-                return at + (Long.numberOfTrailingZeros(found) >> 3);
+                return Math.min(to, at + (Long.numberOfTrailingZeros(found) >> 3));
             }
         }
         while (at < to && bytes[at] != (byte) one && bytes[at] != (byte) other) {
             at++;
         }
-        return at;
+        return Math.min(at, Math.max(from, to));
+    }
+
+    /** Index of the first byte that is a comma or below, a closing bracket, or not ASCII; {@code to} if there is none. */
+    public static int scalarEnd(byte[] bytes, int from, int to) {
+        int at = from;
+        for (; at < to && at <= bytes.length - 8; at += 8) {
+            long word = word(bytes, at);
+            long found = (((word - ONES * '-') | word) & HIGHS) | zeros((word | SPACES) ^ (ONES * '}'));
+            if (found != 0) {
+                return Math.min(to, at + (Long.numberOfTrailingZeros(found) >> 3));
+            }
+        }
+        while (at < to && bytes[at] > ',' && bytes[at] != '}' && bytes[at] != ']') {
+            at++;
+        }
+        return Math.min(at, to);
     }
 
     /**

@@ -4,7 +4,7 @@ import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.json.JsonScanner;
 
 /**
- * Moves through JSON text that was checked when it was stored. Other bytes give some result, but no exception: no method reads at or after {@code to}, and each
+ * Moves through JSON text that was checked when it was stored. Other bytes give some result, but no exception: no result depends on bytes at or after {@code to}, and each
  * returns at most that.
  */
 final class JsonBytes {
@@ -39,10 +39,7 @@ final class JsonBytes {
         if (first == '{' || first == '[') {
             return afterNested(json, from, to);
         }
-        int at = from + 1;
-        while (at < to && json[at] > ',' && json[at] != '}' && json[at] != ']') {
-            at++;
-        }
+        int at = ByteScan.scalarEnd(json, from + 1, to);
         // Only an exponent has a plus.
         return at < to && json[at] == '+' ? afterDigits(json, at + 1, to) : at;
     }

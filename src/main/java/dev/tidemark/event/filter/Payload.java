@@ -2,6 +2,7 @@ package dev.tidemark.event.filter;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.chunk.ByteScan;
+import java.util.Arrays;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class Payload {
     private static final byte[] NOTHING = {};
     private static final int MISSING = -1;
+    private static final MemberHead[] NO_HEADS = {};
+    private static final int HEADS_MAX = 32;
 
     private enum Form {
         UNSEEN,
@@ -24,6 +27,9 @@ final class Payload {
     // The offsets of each step's value, by the step's number.
     private final int[] starts;
     private final int[] ends;
+
+    /** The heads of the members of each step's object. */
+    private final MemberHead[][] heads;
 
     private final Value value = new Value();
     private final LooseSearch.Scratch scratch = new LooseSearch.Scratch();
@@ -44,6 +50,8 @@ final class Payload {
         this.root = root;
         starts = new int[root.end];
         ends = new int[root.end];
+        heads = new MemberHead[root.end][];
+        Arrays.fill(heads, NO_HEADS);
     }
 
     /** See {@link Filter#firstNames}. */
@@ -145,7 +153,7 @@ final class Payload {
         byte first = start < to ? bytes[start] : 0;
         int end;
         if (first == '{' && step.byName.length > 0) {
-            end = members(step.byName, start);
+            end = members(step, start);
         } else if (first == '[' && step.byName.length > 0 && hasFields(step, start)) {
             pairs(step.byName, start);
             end = elements(step, start);
@@ -159,25 +167,49 @@ final class Payload {
         return end;
     }
 
-    private int members(PathTree[] steps, int start) {
+    private int members(PathTree object, int start) {
         byte[] json = bytes;
-        int at = JsonBytes.next(json, start + 1, to);
-        while (at < to && json[at] == '"') {
-            int nameEnd = ByteScan.quoteOrBackslash(json, at + 1, to);
-            PathTree wanted;
-            int behindName;
-            if (nameEnd < to && json[nameEnd] == '"') {
-                wanted = named(steps, json, at + 1, nameEnd);
-                behindName = nameEnd + 1;
+        int at = start + 1;
+        for (int index = 0; ; index++) {
+            MemberHead head = head(object, index);
+            PathTree wanted = head.step;
+            if (head.isAt(json, at, to)) {
+                at = JsonBytes.next(json, at + head.length, to);
             } else {
-                behindName = JsonBytes.afterString(json, nameEnd, to);
-                value.setJson(json, at, behindName);
-                wanted = named(steps, value.bytes, value.from, value.to);
+                int name = JsonBytes.next(json, at, to);
+                if (name >= to || json[name] != '"') {
+                    return Math.min(to, name + 1);
+                }
+                int behindName = JsonBytes.afterString(json, name + 1, to);
+                value.setJson(json, name, behindName);
+                wanted = named(object.byName, value.bytes, value.from, value.to);
+                int valueStart = JsonBytes.next(json, behindName, to);
+                if (valueStart < to) {
+                    head.remember(json, at, valueStart, wanted);
+                }
+                at = valueStart;
             }
-            at = JsonBytes.next(json, behindName, to);
-            at = JsonBytes.next(json, wanted == null ? JsonBytes.afterValue(json, at, to) : walk(wanted, at), to);
+            if (wanted == null) {
+                at = JsonBytes.afterValue(json, at, to);
+            } else if (wanted.end == wanted.number + 1 && at < to) {
+                starts[wanted.number] = at;
+                at = JsonBytes.afterValue(json, at, to);
+                ends[wanted.number] = at;
+            } else {
+                at = walk(wanted, at);
+            }
         }
-        return Math.min(to, at + 1);
+    }
+
+    /** The remembered head of an object's member. The members beyond the first ones share one. */
+    private MemberHead head(PathTree object, int index) {
+        MemberHead[] known = heads[object.number];
+        if (index >= known.length && known.length < HEADS_MAX) {
+            known = Arrays.copyOf(known, index + 1);
+            known[index] = new MemberHead();
+            heads[object.number] = known;
+        }
+        return known[Math.min(index, known.length - 1)];
     }
 
     private boolean hasFields(PathTree step, int start) {

@@ -9,6 +9,9 @@ import java.util.List;
 
 /** Applies a {@link Filter} or another {@link Selection} to many events, without garbage for each. One thread at a time. */
 public final class Sieve {
+    /** So many events may pass in any page, whose ends always do. */
+    private static final int FEW_EVENTS = 32;
+
     private final Selection selection;
 
     /** Erased events pass unseen, so that nothing is collected from their payloads. */
@@ -118,7 +121,7 @@ public final class Sieve {
      * @param passed number of the page's events
      */
     public long keepPage(int passed) {
-        wasSparse = passed <= skippedEvents / Skipped.DISCOUNT;
+        wasSparse = passed <= FEW_EVENTS + skippedEvents / Skipped.DISCOUNT;
         long bytes = skippedBytes;
         kept = kept.plus(new Skipped(skippedEvents, skippedBytes, incomparable));
         selection.keep();
