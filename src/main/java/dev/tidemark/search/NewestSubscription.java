@@ -33,9 +33,9 @@ final class NewestSubscription extends SubscriptionWrapper {
     private enum State {
         /** The ordinary subscription delivers. */
         FOLLOWING,
-        /** The ordinary subscription is held, and is about to be replaced by a scan. */
+        /** The ordinary subscription delivers no events, and only watches for the stream's end. A scan replaces it once the connection has room. */
         HOLDING,
-        /** The scan waits for room in the connection. */
+        /** The scan waits for its turn among the connection's subscriptions. */
         WAITING,
         READING
     }
@@ -82,13 +82,7 @@ final class NewestSubscription extends SubscriptionWrapper {
     /** The ordinary subscription may still report a gap at its start, so the scan begins in a later task. */
     private void hold() {
         state = State.HOLDING;
-        search.client().later(() -> {
-            if (state == State.HOLDING && !isClosed()) {
-                detach();
-                state = State.WAITING;
-                pull();
-            }
-        });
+        search.client().later(this::pull);
     }
 
     @Override
@@ -104,23 +98,44 @@ final class NewestSubscription extends SubscriptionWrapper {
 
     @Override
     public void drained() {
-        pull();
         super.drained();
+        wake();
     }
 
     @Override
     public void resume() {
         super.resume();
-        pull();
+        wake();
+    }
+
+    /** The ordinary subscription may be in the middle of a call, so it is replaced in a later task. */
+    private void wake() {
+        if (state == State.HOLDING) {
+            search.client().later(this::pull);
+        } else {
+            pull();
+        }
     }
 
     private void pull() {
+        if (state == State.FOLLOWING || state == State.READING) {
+            return;
+        }
+        boolean hasRoom = !isClosed() && !isPaused() && super.writable();
+        if (state == State.HOLDING && hasRoom) {
+            detach();
+            state = State.WAITING;
+        }
         if (state != State.WAITING || isClosed()) {
             return;
         }
-        ReadPermit permit = !isPaused() && writable() ? requestRead() : null;
-        if (permit == null) {
+        if (!hasRoom) {
             // The wait may be long. A new scan also leaves out the events that are replaced meanwhile.
+            follow(State.HOLDING);
+            return;
+        }
+        ReadPermit permit = requestRead();
+        if (permit == null) {
             release();
             return;
         }
@@ -153,14 +168,14 @@ final class NewestSubscription extends SubscriptionWrapper {
             closed(problem, cursor());
         } else if (read.failed()) {
             // The ordinary subscription waits for what is unreachable, and reports all else.
-            follow();
+            follow(State.FOLLOWING);
         } else if (!isInTime || isPaused()) {
             release();
             readOn();
         } else {
             deliver(read.result());
             if (read.result().end()) {
-                follow();
+                follow(State.FOLLOWING);
             } else {
                 readOn();
             }
@@ -220,9 +235,9 @@ final class NewestSubscription extends SubscriptionWrapper {
         kept.release();
     }
 
-    private void follow() {
+    private void follow(State next) {
         release();
-        state = State.FOLLOWING;
+        state = next;
         attach(to -> search.reads().subscribe(search.name(), atCursor(request), to));
     }
 }

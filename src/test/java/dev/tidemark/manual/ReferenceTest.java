@@ -14,6 +14,7 @@ import dev.tidemark.group.GroupSettings;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.search.Tally;
 import dev.tidemark.server.config.ConfigurationKey;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -186,6 +187,9 @@ class ReferenceTest {
         assertEquals(
                 new TreeMap<>(Map.ofEntries(
                         Map.entry("nesting of JSON", Limits.JSON_DEPTH_MAX),
+                        Map.entry("keys of a count", Tally.KEYS_MAX),
+                        Map.entry("groups of a count", Tally.GROUPS_MAX),
+                        Map.entry("bytes of a count's key", Tally.KEY_BYTES_MAX),
                         Map.entry("headers of an event", Limits.HEADERS_MAX),
                         Map.entry("bytes of an event's headers", Limits.HEADERS_BYTES_MAX),
                         Map.entry("bytes of a stream's name", Limits.STREAM_NAME_BYTES_MAX),

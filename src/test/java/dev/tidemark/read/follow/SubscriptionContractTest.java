@@ -454,7 +454,7 @@ class SubscriptionContractTest {
             recorder.writable = true;
             subscription.drained();
             rest();
-            assertTrue(recorder.given.size() > before && recorder.given.size() <= before + 10);
+            assertTrue(recorder.given.size() > before && recorder.given.size() <= before + wrappers.pageEvents());
         }
         assertEquals(positions(1, 100), recorder.given);
         recorder.writable = true;

@@ -19,6 +19,8 @@ import dev.tidemark.relay.Relays;
 import dev.tidemark.relay.SimulatedNode;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.TimingWheel;
+import dev.tidemark.search.KeyIndexes;
+import dev.tidemark.search.NewestBy;
 import dev.tidemark.search.Search;
 import dev.tidemark.search.SearchMetrics;
 import dev.tidemark.search.SieveCache;
@@ -48,10 +50,17 @@ final class SubscriptionStack {
         PARKING,
         PARKING_FILTERED,
         SHARED,
-        SHARED_FILTERED;
+        SHARED_FILTERED,
+        NEWEST_FILTERED,
+        SHARED_NEWEST_FILTERED;
 
         boolean filters() {
             return name().endsWith("FILTERED");
+        }
+
+        /** Most events that come before the subscriber is asked again if it has room. A scan of keys has the pages of a search. */
+        int pageEvents() {
+            return name().contains("NEWEST") ? 8_192 : 10;
         }
 
         boolean isShared() {
@@ -73,6 +82,7 @@ final class SubscriptionStack {
     private final Reads reads;
     private final TimingWheel wheel;
     private final Parking parking;
+    private final KeyIndexes indexes;
     private final SieveCache sieves = new SieveCache();
 
     SubscriptionStack(World world, Engine engine, Wrappers wrappers) {
@@ -87,6 +97,7 @@ final class SubscriptionStack {
                 ? bare
                 : new CollectedReads(bare, () -> world);
         wheel = new TimingWheel(world.monotonicNs());
+        indexes = new KeyIndexes(ClientMemory.unlimited(), world.ports().workers(), () -> world, world);
         parking = new Parking(
                 reads, ManyStreamPorts.of(world, 2, shard::countParked), ClientMemory.unlimited(), world, wheel);
     }
@@ -114,7 +125,7 @@ final class SubscriptionStack {
 
     Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
         BiFunction<SubscribeRequest, Subscriber, Subscription> ordinary = (asked, to) -> wrappers.filters()
-                ? search(name).subscribe(asked, 1 << 30, sieves, to, found -> {}, false)
+                ? search(name).subscribe(asked, 1 << 30, sieves, to, found -> {}, !asked.equals(request))
                 : reads.subscribe(name, asked, to);
         if (wrappers == Wrappers.PENDING) {
             PendingSubscription pending = new PendingSubscription(subscriber);
@@ -147,7 +158,13 @@ final class SubscriptionStack {
             public void skipped(long bytes) {}
         };
         return new Search(
-                reads, name, Filter.parse("!@.absent"), null, client, new SearchMetrics(), ClientMemory.unlimited());
+                reads,
+                name,
+                Filter.parse("!@.absent"),
+                wrappers.name().contains("NEWEST") ? new NewestBy("@.absent", indexes) : null,
+                client,
+                new SearchMetrics(),
+                ClientMemory.unlimited());
     }
 
     /** Lets everything happen that is under way, and a little time pass. */
