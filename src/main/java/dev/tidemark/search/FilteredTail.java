@@ -3,6 +3,8 @@ package dev.tidemark.search;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Key;
+import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
@@ -19,8 +21,11 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +44,10 @@ final class FilteredTail {
     /** The newest matches so far, each in a slice of its own. */
     private final NavigableMap<Position, Slice> found = new TreeMap<>();
 
+    /** With {@code newest_by}, the place of each key in {@link #found}. The two reads may both have a key. */
+    private final Map<Key, Position> places = new HashMap<>();
+
+    private final @Nullable KeyPath keys;
     private final List<Gap> gaps = new ArrayList<>();
     private final OlderMatches older = new OlderMatches();
     private final Lease room;
@@ -60,6 +69,7 @@ final class FilteredTail {
         this.n = n;
         this.view = view;
         this.bytesMax = bytesMax;
+        keys = search.keys().orElse(null);
     }
 
     Future<FoundTail> read() {
@@ -87,7 +97,8 @@ final class FilteredTail {
             return Future.succeededFuture();
         }
         String before = new Cursor(generation, settled.position().next()).toString();
-        return pages(ReadRequest.newest(n - found.size(), view).endingBefore(before))
+        return pages(ReadRequest.newest(keys == null ? n - found.size() : n, view)
+                        .endingBefore(before))
                 .map(last -> full
                         ? new Cursor(generation, found.firstKey())
                         : found.size() == n || last.bounded() ? null : last.cursor());
@@ -136,7 +147,8 @@ final class FilteredTail {
         gaps.addAll(page.gaps());
         searchedEvents += Slice.count(page.events()) + page.skipped().events();
         incomparable += page.skipped().incomparable();
-        searchedBytes += page.searchedBytes();
+        // The result of newest_by mustn't depend on whether its index had to be built.
+        searchedBytes += keys == null ? page.searchedBytes() : 0;
         // Events that aren't final come in any order, so each is a slice of its own.
         List<Slice> matches = new ArrayList<>();
         for (Slice slice : page.events()) {
@@ -154,6 +166,9 @@ final class FilteredTail {
             older.add(event.chunk(), event.from());
             return;
         }
+        if (!takesPlaceOfKey(event)) {
+            return;
+        }
         found.put(event.first(), event);
         foundBytes += event.jsonBytes();
         while (found.size() > n || (foundBytes > bytesMax && found.size() > 1)) {
@@ -161,8 +176,29 @@ final class FilteredTail {
             Slice dropped = found.pollFirstEntry().getValue();
             foundBytes -= dropped.jsonBytes();
             older.add(dropped.chunk(), dropped.from());
+            places.remove(keyOf(dropped));
         }
         full &= found.size() < n;
+    }
+
+    /** Removes an older match with the same key. Returns false if there is a newer one. */
+    private boolean takesPlaceOfKey(Slice event) {
+        Key key = keyOf(event);
+        Position other = key == null ? null : places.get(key);
+        if (other != null && other.isAfter(event.first())) {
+            return false;
+        }
+        if (other != null) {
+            foundBytes -= Objects.requireNonNull(found.remove(other)).jsonBytes();
+        }
+        if (key != null) {
+            places.put(key, event.first());
+        }
+        return true;
+    }
+
+    private @Nullable Key keyOf(Slice event) {
+        return keys == null ? null : keys.exactKey(event.chunk(), event.from());
     }
 
     private FoundTail buildResult(TailAnswer end, Cursor cursor, @Nullable Cursor next) {

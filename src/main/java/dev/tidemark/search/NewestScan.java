@@ -47,6 +47,9 @@ final class NewestScan implements Reads.Scan {
     private boolean isPlain;
 
     private boolean isFirstPart = true;
+    /** The start of the last page that was read again with a new index. Once is enough, if damage comes and goes. */
+    private @Nullable Cursor repeatedAt;
+
     private int members = 1;
     private @Nullable Part part;
 
@@ -220,7 +223,6 @@ final class NewestScan implements Reads.Scan {
             long bytesMax) {
         return range.reads().scan(range.name(), rest, window).compose(scan -> {
             part = new Part(index, window, scan, isLast);
-            isFirstPart = false;
             return next(eventsMax, bytesMax);
         });
     }
@@ -232,7 +234,13 @@ final class NewestScan implements Reads.Scan {
     private ReadPage thinned(Part of, ReadPage read) {
         if (of.index != null && of.window.isOutdatedBy(read)) {
             indexes.drop(of.index);
+            if (!cursor.equals(repeatedAt)) {
+                repeatedAt = cursor;
+                part = null;
+                return progress(read.skipped());
+            }
         }
+        isFirstPart = false;
         ReadPage page = read.keeping(new Sieve(of.window).keep(read.events()), 0);
         cursor = page.cursor();
         if (of.isLast || !page.bounded() || !page.complete()) {

@@ -85,7 +85,7 @@ public record Search(
                         keys().stream().flatMap(KeyPath::firstNames)));
     }
 
-    private Optional<KeyPath> keys() {
+    Optional<KeyPath> keys() {
         return Optional.ofNullable(newestBy).map(by -> KeyPath.parse(by.path()));
     }
 

@@ -59,7 +59,7 @@ final class StateFollower {
     /** Compares with a follower that has got every event. A fault may have taken an event that only one of the two has. */
     void checkEquals(Follower plain) {
         Map<Long, Position> expected = new TreeMap<>();
-        plain.got.forEach(id -> expected.put(keyOf(id), id));
+        plain.got.stream().filter(stream.events::containsKey).forEach(id -> expected.put(keyOf(id), id));
         for (long key = 1; key <= 3; key++) {
             Position ours = state.getOrDefault(key, Position.ZERO);
             Position theirs = expected.getOrDefault(key, Position.ZERO);

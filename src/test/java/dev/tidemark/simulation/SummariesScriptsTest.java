@@ -5,21 +5,29 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.filter.Measure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.search.KeyIndexes;
 import dev.tidemark.search.ScanCount;
 import dev.tidemark.search.Search;
+import dev.tidemark.simulation.machine.DiskImage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -108,6 +116,75 @@ class SummariesScriptsTest {
                 assertTrue(summaries.newest("@.k", null, ALL).ids().containsAll(ids.subList(erased - 1, erased + 1)));
             }
             assertEquals(ids, summaries.newest("@.mistyped", null, ALL).ids());
+        });
+    }
+
+    @Test
+    void aWarmReadFollowsDamageAndItsRepairAtOnce() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+            Summaries summaries = new Summaries(s, "s");
+            List<Position> ids = append(s, 20_000, n -> n % 5_000);
+            s.fold("s");
+            s.awaitTrim("s");
+            s.stop();
+            String name = SpoiledCopiesTest.rollFiles(s, "s").get(0);
+            s.start();
+            Path file = s.site.owner.machine.directory().resolve(name);
+            long place = usedBytes(file) * 4 / 5;
+            assertEquals(
+                    ids.subList(15_000, 20_000),
+                    summaries.newest("@.k", null, FALLING).ids().stream()
+                            .sorted()
+                            .toList());
+
+            DiskImage.flip(file, place, 0);
+            Summaries.Pages damaged = summaries.newest("@.k", null, FALLING);
+            assertEquals(1, damaged.gaps().size());
+            assertEquals(5_000, damaged.ids().size());
+
+            DiskImage.flip(file, place, 0);
+            assertEquals(
+                    reversed(ids.subList(15_000, 20_000)),
+                    summaries.newest("@.k", null, FALLING).ids());
+        });
+    }
+
+    private static long usedBytes(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        return IntStream.range(0, bytes.length).filter(i -> bytes[i] != 0).max().orElseThrow();
+    }
+
+    @Test
+    void aTailFindsAQuietKeyWithoutAnIndexToo() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+            append(s, 20_000, n -> n == 0 ? 0 : 1 + n % 3);
+            s.fold("s");
+            TailAnswer tail = s.call(backend -> s.site.owner
+                            .search(new StreamName("s"), null, "@.k")
+                            .tail(10, View.LIVE, 10_000))
+                    .tail();
+            assertEquals(4, Slice.count(tail.events()));
+            assertTrue(tail.complete());
+        });
+    }
+
+    @Test
+    void aTailCountsEachKeyOnce() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+            s.create("s", Map.of("acceptance_window", "1s"));
+            append(s, 4, n -> n);
+            s.run(5_000);
+            append(s, 2, n -> 3);
+            TailAnswer tail = s.call(backend -> s.site.owner
+                            .search(new StreamName("s"), null, "@.k")
+                            .tail(3, View.LIVE, 1 << 20))
+                    .tail();
+            KeyPath path = KeyPath.parse("@.k");
+            assertEquals(
+                    List.of("1", "2", "3"),
+                    tail.events().stream()
+                            .map(one -> path.value(one.chunk(), one.from(), 9))
+                            .toList());
         });
     }
 

@@ -90,6 +90,12 @@ public final class KeyPath {
         return key;
     }
 
+    /** As {@link #exactKey(String, byte[], int, int)}, for an event of a chunk. */
+    public @Nullable Key exactKey(Chunk chunk, int index) {
+        return exactKey(
+                FieldPairs.typeOf(chunk, index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index));
+    }
+
     /** The key of an event. */
     public long key(Chunk chunk, int index) {
         return key(

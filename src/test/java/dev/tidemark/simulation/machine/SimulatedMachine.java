@@ -157,6 +157,11 @@ public final class SimulatedMachine implements Machine, Network {
         Files.createFile(data);
     }
 
+    /** The data directory while the process lives. */
+    public Path directory() {
+        return data;
+    }
+
     /** The data directory after the end. */
     public Path remains() {
         return data.resolveSibling(data.getFileName() + ".left");
