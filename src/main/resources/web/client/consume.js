@@ -61,7 +61,7 @@ function millisecondsOf(duration) {
  */
 export function startWorker(stream, name, consumer, handler, options, onState, watch) {
   const { url, token, useFetch, max = handler.takesAll ? TAKEN_BATCH_MAX : 1 } = options;
-  const onFailed = options.onFailed ?? ((event, failure) => console.warn(`event ${event.id} of '${stream}' failed`, failure));
+  const { onFailed } = options;
   const onGap = options.onGap ?? (gap => console.warn(`group '${name}' has missed events of '${stream}'`, gap));
   const verbs = group(stream, name, { url, token, useFetch });
   const closing = new AbortController();
@@ -193,8 +193,10 @@ export function startWorker(stream, name, consumer, handler, options, onState, w
       drop();
       held.done.push(...ids);
     } catch (failure) {
-      // The default is one warning for a batch.
-      if (!(failure instanceof Postponement)) (options.onFailed ? events : [event]).forEach(one => tell(onFailed, one, failure));
+      if (!(failure instanceof Postponement)) {
+        if (onFailed) events.forEach(one => tell(onFailed, one, failure));
+        else console.warn(`event ${event.id}${events.length > 1 ? ` and ${events.length - 1} more` : ''} of '${stream}' failed`, failure);
+      }
       const reason = reasonOf(failure);
       // In an ordered group, a release makes all held events due. So those before it are acknowledged first, and those behind it dropped.
       report = async () => {

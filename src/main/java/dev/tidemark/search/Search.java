@@ -75,14 +75,16 @@ public record Search(
                                 .orElse(null));
     }
 
-    /** See {@link CopyPaths#hint}. */
+    /** See {@link CopyPaths#hint} and {@link NewestBy#hint}. */
     public Future<@Nullable String> hint() {
         return CopyPaths.hint(
-                reads,
-                name,
-                Stream.concat(
-                        Stream.ofNullable(filter).flatMap(Filter::firstNames),
-                        keys().stream().flatMap(KeyPath::firstNames)));
+                        reads,
+                        name,
+                        Stream.concat(
+                                Stream.ofNullable(filter).flatMap(Filter::firstNames),
+                                keys().stream().flatMap(KeyPath::firstNames)))
+                .compose(found ->
+                        found != null || newestBy == null ? Future.succeededFuture(found) : newestBy.hint(reads, name));
     }
 
     Optional<KeyPath> keys() {

@@ -1,6 +1,7 @@
 package dev.tidemark.search;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.TidemarkClient;
@@ -47,6 +48,15 @@ class SummariesIT {
                 9,
                 SummaryChecks.numbers(api.lines("/v1/streams/windowed/events?order=desc&" + SummaryChecks.BY_KEY))
                         .size());
+    }
+
+    @Test
+    void aMistypedPathGetsAHint() {
+        Api api = SERVER.api();
+        SummaryChecks.append(api, "mistyped", 0, 9);
+        String path = "/v1/streams/mistyped/events?newest_by=%40.k";
+        assertNull(api.get(path).json().getString("hint"));
+        assertTrue(api.get(path + "k").json().getString("hint").contains("@.kk"));
     }
 
     @Test

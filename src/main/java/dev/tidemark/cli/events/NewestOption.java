@@ -10,7 +10,8 @@ final class NewestOption {
     @Option(
             names = "--newest-by",
             paramLabel = "PATH",
-            description = "Only the newest event of each key, such as @.id. With --follow, then each change.")
+            description =
+                    "Only the newest event of each key, such as @.id. With --follow, which tail needs for this, then each change.")
     private @Nullable String path;
 
     boolean isGiven() {
