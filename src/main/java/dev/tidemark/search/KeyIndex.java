@@ -179,7 +179,7 @@ final class KeyIndex {
             old = table;
             int more = (int) scan.rows.stream().filter(row -> row.key() != null).count();
             if (old.size() + more <= old.capacity()) {
-                owner.reserve(this, range, bytes(old.capacity(), scan), bytes(old.capacity(), scan));
+                var unused = owner.reserve(this, range, bytes(old.capacity(), scan), bytes(old.capacity(), scan));
                 return Future.succeededFuture();
             }
             int recent = scan.descending ? 0 : old.keys() / 4;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The output of {@code count}. */
+/** The output of {@code tidemark count}. */
 record CountsText(Counts counts, boolean hasValue, boolean hasKeys) {
     private static final int BAR_WIDTH = 30;
     private static final int MEAN_DECIMALS = 3;
