@@ -158,7 +158,7 @@ memory:
   # Memory for the newest events of all streams: a share of the JVM's maximum heap (1% to 75%), or a size
   # up to that. When it is reached, older events leave memory, archived ones first; appends are refused (503) only when nothing
   # more can leave, and first those to the streams that hold most. On a node of a cluster, the newest events for subscribers take
-  # up to an eighth of it.
+  # up to an eighth of it. Idempotency keys take up to five eighths.
   #max: 25%
   # A stream that nobody appends to or reads for so long frees its memory and closes its files, once it is archived. The next
   # event or read brings it back. 1s to 24h.

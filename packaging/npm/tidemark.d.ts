@@ -267,8 +267,11 @@ export interface AppendOptions extends ServerOptions {
   ifMatch?: string | null;
   /** Appends only if the stream has no events. Otherwise rejects with status 412. */
   ifEmpty?: boolean;
-  /** 1 to 255 printable ASCII characters. For 15 minutes, the same call with this key stores nothing, also in another process. Other events get 409. */
-  idempotencyKey?: string | null;
+  /**
+   * The same call with this key stores nothing, also in another process. A function gives each value its own key, so that a retry may come in
+   * another batch. Another event under a known key gets 409. A stream knows each key for 15 minutes, and its newest 10,000 for a week.
+   */
+  idempotencyKey?: string | ((value: any) => IdempotencyKey) | null;
   /** Rejects with `generation_changed` if the stream has expired or was deleted since this program's last append. By default, a warning. */
   sameStream?: boolean;
   /** Rejects with `queue_full` if the unanswered appends to all streams would hold more. 512 MiB by default; a call counts its length and 512. */
@@ -279,8 +282,14 @@ export interface AppendOptions extends ServerOptions {
   timeoutMs?: number;
 }
 
+/** 1 to 255 printable ASCII characters, or a whole number. */
+export type IdempotencyKey = string | number | bigint;
+
 export interface Appended {
+  /** Without the `duplicates`. */
   count: number;
+  /** If each event has a key: the number that were skipped. `first` and `last` leave them out, unless all were. */
+  duplicates?: number;
   first: string;
   last: string;
   cursor: string;
@@ -305,9 +314,14 @@ export interface Envelope {
   headers?: Record<string, string | undefined> | null;
   /** The time that the event claims. */
   time?: Date | string | number | null;
+  /** The stream skips the event if it knows this key. */
+  idempotency_key?: IdempotencyKey | null;
 }
 
-export type AppendManyOptions = ServerOptions & Pick<AppendOptions, 'deadlineMs' | 'finishAfterIdle' | 'expireAfter' | 'maxQueuedBytes' | 'timeoutMs'>;
+export type AppendManyOptions = ServerOptions & Pick<AppendOptions, 'deadlineMs' | 'finishAfterIdle' | 'expireAfter' | 'maxQueuedBytes' | 'timeoutMs'> & {
+  /** Gives each envelope its `idempotency_key`, unless it has one. */
+  idempotencyKey?: ((envelope: Envelope & { data?: any }) => IdempotencyKey) | null;
+};
 
 export interface AppendedTo extends Appended {
   stream: string;

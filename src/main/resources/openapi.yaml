@@ -213,7 +213,7 @@ paths:
         The request's headers aren't stored, unless the query parameter `headers` names them. That parameter stands under
         `x-other-parameters`, because generated Java clients have an argument of that name.
 
-        For exactly-once, send `Producer-Id`, `Producer-Epoch` and `Producer-Seq` together, or `Idempotency-Key`.
+        For exactly-once, send `Producer-Id`, `Producer-Epoch` and `Producer-Seq` together, or `Idempotency-Key`, or give each envelope its `idempotency_key`.
       x-other-parameters:
         - name: headers
           in: query
@@ -284,7 +284,7 @@ paths:
           schema: {type: string, enum: ['*']}
         - name: Idempotency-Key
           in: header
-          description: For 15 minutes, the same key with the same body gets the first answer again.
+          description: The same key with the same body gets the first answer again. A stream knows each key for 15 minutes, and its newest 10,000 for a week.
           schema: {type: string, minLength: 1, maxLength: 255, pattern: '^[ -~]+$'}
         - $ref: '#/components/parameters/member'
       requestBody:
@@ -2198,7 +2198,15 @@ components:
       additionalProperties: false
       properties:
         stream: {type: string}
-        count: {type: integer, format: int64, minimum: 1}
+        count: {type: integer, format: int64, minimum: 0, description: Without the `duplicates`.}
+        duplicates:
+          description: If an envelope has `idempotency_key`, the number of skipped events. `first` and `last` leave them out, unless all were skipped.
+          type: integer
+          format: int64
+        skipped:
+          description: With `duplicates` and `ids=true`, their indexes in `ids`. They have the ids under which they were stored before.
+          type: array
+          items: {type: integer}
         first: {$ref: '#/components/schemas/EventId'}
         last: {$ref: '#/components/schemas/EventId'}
         cursor:
@@ -2245,7 +2253,11 @@ components:
       properties:
         stream: {type: string}
         problem: {$ref: '#/components/schemas/PartProblem'}
-        count: {type: integer, format: int64, minimum: 1}
+        count: {type: integer, format: int64, minimum: 0}
+        duplicates: {type: integer, format: int64}
+        skipped:
+          type: array
+          items: {type: integer}
         first: {$ref: '#/components/schemas/EventId'}
         last: {$ref: '#/components/schemas/EventId'}
         cursor: {$ref: '#/components/schemas/Cursor'}
@@ -2292,6 +2304,12 @@ components:
           description: The time that the event claims, as RFC 3339 or Unix time.
           type: [string, integer, number, 'null']
           format: int64
+        idempotency_key:
+          description: The event is skipped if the stream knows this key. Not with a condition, producer headers or `Idempotency-Key`.
+          type: [string, 'null']
+          minLength: 1
+          maxLength: 255
+          pattern: '^[ -~]+$'
         content_type: {type: string}
         headers:
           description: At most 32, with 4,096 bytes together. The server fills in an empty `tidemark-sender`.
@@ -2321,6 +2339,12 @@ components:
           description: The time that the event claims, as RFC 3339 or Unix time.
           type: [string, integer, number, 'null']
           format: int64
+        idempotency_key:
+          description: The event is skipped if the stream knows this key. Not with a condition, producer headers or `Idempotency-Key`.
+          type: [string, 'null']
+          minLength: 1
+          maxLength: 255
+          pattern: '^[ -~]+$'
         content_type: {type: string}
         headers:
           description: At most 32, with 4,096 bytes together. The server fills in an empty `tidemark-sender`.

@@ -1202,7 +1202,25 @@ export async function callsWithAnyHeadersShareRequests({ append, appendAll, appe
 
 // ---- keys, and changes of user
 
-export async function anIdempotencyKeyGoesAloneAndHoldsForARepeatedCall({ append, tail }, stream, { direct, lossy }) {
+export async function eachValueIsStoredOnceUnderItsOwnKey({ append, appendAll, appendMany, tail }, stream, { direct, lossy }) {
+  const idempotencyKey = n => n;
+  await appendAll(stream, numbers(3).values(), { ...lossy, idempotencyKey });
+  const grown = await appendAll(stream, numbers(5), { ...direct, idempotencyKey });
+  same([grown.count, grown.duplicates, grown.duplicate, 'skipped' in grown], [2, 3, false, false]);
+
+  const joined = await Promise.allSettled([[4, '4'], [5, '5'], [-1, '1'], [3, '3'], [6, '6'], [6, '6']].map(([n, key]) => (
+    append(stream, n, { ...direct, idempotencyKey: key }))));
+  same(joined.map(({ value, reason }) => (value ? [value.count, value.duplicate] : [kindOf(reason), reason.stored])),
+    [[1, true], [1, false], ['body_changed', 'no'], [1, true], [1, false], [1, true]]);
+
+  const many = await appendMany([6, 7].map(data => ({ stream, data })), { ...direct, idempotencyKey: ({ data }) => data });
+  same([many[0].count, many[0].duplicates], [1, 1]);
+  await appendMany([{ stream, data: 7, idempotency_key: 7 }, { stream, data: 8 }], lossy);
+  same((await failureOf(appendAll(stream, [{}], { ...direct, idempotencyKey: value => value.id }))).stored, 'no');
+  same((await tail(stream, 20, direct)).events.map(event => event.data), numbers(9));
+}
+
+export async function anIdempotencyKeyHoldsForARepeatedCall({ append, tail }, stream, { direct, lossy }) {
   const calls = () => Promise.all(numbers(6).map(n => append(stream, n, { ...lossy, idempotencyKey: n % 3 ? `key ${n}` : null })));
   const [first, again] = [await calls(), await calls()];
   same([again[1].first, again[1].duplicate], [first[1].first, true]);

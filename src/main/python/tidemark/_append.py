@@ -1,14 +1,26 @@
 """One call that appends, from its arguments to its outcome."""
 
 import functools
-import re
+
 import time
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import NamedTuple, Protocol, TypedDict
 
 from ._values import Appended
-from ._wire import check_options, encode, listed, path_of, target_of
+from ._wire import (
+    ENVELOPES,
+    KeyFunction,
+    as_envelopes,
+    check_options,
+    checked_key,
+    encode,
+    keys_of,
+    listed,
+    path_of,
+    target_of,
+    with_keys,
+)
 
 CALL_OVERHEAD_BYTES = 256
 
@@ -19,7 +31,7 @@ class WriteOptions(TypedDict, total=False):
     fail_if_replaced: bool | None
     expire_after: str | timedelta | None
     finish_after_idle: str | timedelta | None
-    idempotency_key: str | None
+    idempotency_key: str | KeyFunction | None
 
 
 class AppendOptions(WriteOptions, total=False):
@@ -46,7 +58,8 @@ class Terms(NamedTuple):
     strict: bool = False
     finishes: bool = False
     alone: bool = False
-    key: str | None = None
+    has_keys: bool = False
+    """True if idempotency keys take the place of a producer."""
 
 
 _PLAIN = Terms()
@@ -60,6 +73,7 @@ class Append:
         "body",
         "called_s",
         "count",
+        "key",
         "media_type",
         "outcome",
         "path",
@@ -80,11 +94,27 @@ class Append:
         self.path = _events_path(stream)
         self.count = len(values)
         self.media_type, self.body = encode(values, options.get("content_type"), stream, options.get("headers"))
+        self.key: str | None = None
+        """The key of the whole call."""
+        key = options.get("idempotency_key")
+        if callable(key) and values:
+            body = with_keys(as_envelopes(self.media_type, self.body), keys_of(values, key))
+            self.media_type, self.body = ENVELOPES, body
+        elif key is not None and not callable(key):
+            self.key = checked_key(key, "idempotency_key").strip()
+            if self.count > 1:
+                self.terms = self.terms._replace(alone=True)
         self.weight = len(self.body) + CALL_OVERHEAD_BYTES
         self.called_s = time.monotonic()
         self.awaited = False
         self.warnings: list[str] | None = None
         """A caller that blocks puts a list here, and logs its entries when nobody waits for that caller any more."""
+
+    def shared_body(self) -> tuple[str, bytes]:
+        """The media type and the body in a request with other calls. The key of one event is then in its envelope."""
+        if self.key is None or self.terms.alone:
+            return self.media_type, self.body
+        return ENVELOPES, with_keys(as_envelopes(self.media_type, self.body), [self.key])
 
     def goes_with(self, other: "Append") -> bool:
         return self.terms == other.terms and not self.terms.alone
@@ -111,8 +141,5 @@ def _terms_of(options: AppendOptions) -> Terms:
         conditions.append(("If-None-Match", "*"))
     lifetimes = {name: options.get(name) for name in ("expire_after", "finish_after_idle")}
     query, finishes = target_of("", {"finish": finish, **lifetimes}), finish is not None
-    key = options.get("idempotency_key")
-    if key is not None and not (isinstance(key, str) and re.fullmatch(r"[ -~]{1,255}", key) and key.strip()):
-        raise ValueError(f"idempotency_key must be a str of 1 to 255 printable ASCII characters, not {key!r}")
-    alone = finishes or bool(conditions) or key is not None
-    return Terms(query, tuple(conditions), bool(options.get("fail_if_replaced")), finishes, alone, key and key.strip())
+    alone, has_keys = finishes or bool(conditions), options.get("idempotency_key") is not None
+    return Terms(query, tuple(conditions), bool(options.get("fail_if_replaced")), finishes, alone, has_keys)

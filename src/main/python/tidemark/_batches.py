@@ -119,18 +119,25 @@ class Batch:
             raise StreamReplaced(self._replacement())
         if self.failure and self._backoff.has_overslept():
             raise self.failure
-        key = first.terms.key or self._identity.key
-        headers = {"Idempotency-Key": key} if key else self._producer.headers(self._identity.epoch)
-        headers["Content-Type"] = self.media_type
+        media_type, body = self.media_type, self.body
+        if first.key and len(self.calls) == 1:
+            headers, media_type, body = {"Idempotency-Key": first.key}, first.media_type, first.body
+        elif first.terms.has_keys:
+            headers = {}
+        elif self._identity.key:
+            headers = {"Idempotency-Key": self._identity.key}
+        else:
+            headers = self._producer.headers(self._identity.epoch)
+        headers["Content-Type"] = media_type
         headers.update(first.terms.conditions)
-        limit_s = try_s(len(self.body), self._timeouts)
-        return Request("POST", first.path + _query([self]), headers, self.body, watch, limit_s)
+        limit_s = try_s(len(body), self._timeouts)
+        return Request("POST", first.path + _query([self]), headers, body, watch, limit_s)
 
     def part(self) -> bytes:
-        head = b'{"stream":%b,"producer":"%b","epoch":%d,"seq":0,"content_type":"%b","bytes":%d}\n'
-        name, media_type = self._producer.name.encode(), self.media_type.encode()
-        stream, epoch = json_of(self.lane.stream), self._identity.epoch
-        return head % (stream, name, epoch, media_type, len(self.body)) + self.body + b"\n"
+        head = b'{"stream":%b,%b"content_type":"%b","bytes":%d}\n'
+        writer = b'"producer":"%b","epoch":%d,"seq":0,' % (self._producer.name.encode(), self._identity.epoch)
+        writer = b"" if self.calls[0].terms.has_keys else writer
+        return head % (json_of(self.lane.stream), writer, self.media_type.encode(), len(self.body)) + self.body + b"\n"
 
     def note(self, response: Json | Exception, is_final: bool) -> Outcomes:
         """Takes the outcome of a try. Unless a failure is final, the own route is tried at once.
@@ -155,15 +162,16 @@ class Batch:
             self._timeouts += 1
         if not is_final:
             return []
-        may_split = not self.in_doubt and len(self.calls) > 1
+        has_keys, is_changed = self.calls[0].terms.has_keys, response.kind == "body_changed"
+        may_split = (has_keys or not self.in_doubt) and len(self.calls) > 1
         is_slow = is_too_slow(response.status, len(self.body))
-        if response.kind == "body_changed" and (earlier := identity.other_than(self.calls)):
+        if is_changed and not has_keys and (earlier := identity.other_than(self.calls)):
             self._repeat(earlier)
         elif not self.in_doubt and response.kind == "too_many_producers" and not identity.key:
             identity.change_to_key()
         elif may_split and is_slow and not response.kind and not identity.has_repeated:
             identity.has_repeated = True
-        elif may_split and (is_slow or response.status in CONTENT_REFUSALS):
+        elif may_split and (is_slow or response.status in CONTENT_REFUSALS or (is_changed and has_keys)):
             # One call may be the cause, or their sum.
             self.lane.batch, self.lane.calls_max = None, len(self.calls) // 2
             self.lane.waiting.extendleft(reversed(self.calls))
@@ -196,10 +204,8 @@ class Batch:
 
     def _stored(self, response: Json) -> Outcomes:
         lane, cursor = self.lane, response["cursor"]
-        whole = Appended(
-            response["count"], response["first"], response["last"], cursor, response.get("duplicate", False)
-        )
-        outcomes = self._shares(whole, response)
+        whole = appended_of(response)
+        outcomes: Outcomes = [(call, _as_alone(call, own)) for call, own in self._shares(whole, response)]
         replaced = bool(lane.cursor) and generation_of(lane.cursor) != generation_of(cursor)
         lane.cursor, lane.stored_s, lane.replaced = cursor, time.monotonic(), replaced and self.calls[0].terms.strict
         lane.identity, self._displaced = None, []
@@ -213,16 +219,22 @@ class Batch:
             self._warn(f"stream {lane.stream!r}: {response['hint']}")
         return outcomes
 
-    def _shares(self, whole: Appended, response: Json) -> Outcomes:
+    def _shares(self, whole: Appended, response: Json) -> list[tuple[Append, Appended]]:
         if len(self.calls) == 1:
             return [(self.calls[0], whole)]
         if not (ids := response.get("ids")):  # The server may know only the range of a duplicate.
             return [(call, Appended(call.count, whole.first, whole.last, whole.cursor)) for call in self.calls]
         ends = itertools.accumulate(call.count for call in self.calls)
-        return [
-            (call, Appended(call.count, ids[end - call.count], ids[end - 1], cursor_at(ids[end - 1], whole.cursor)))
-            for call, end in zip(self.calls, ends, strict=True)
-        ]
+        skipped = set(response.get("skipped", ()))
+        shares = []
+        for call, end in zip(self.calls, ends, strict=True):
+            own = ids[end - call.count : end]
+            stored = [id_ for at, id_ in enumerate(own, end - call.count) if at not in skipped] if skipped else own
+            shown, cursor = stored or own, cursor_at(own[-1], whole.cursor)
+            shares.append(
+                (call, Appended(len(stored), shown[0], shown[-1], cursor, not stored, len(own) - len(stored)))
+            )
+        return shares
 
     def _warn(self, message: str) -> None:
         if (warnings := self.calls[0].warnings) is not None:
@@ -236,9 +248,20 @@ class Batch:
 
 def _joined(calls: list[Append]) -> tuple[str, bytes]:
     """The media type and the body: plain lines, unless a call needs envelopes."""
-    if len(calls) == 1 or len({call.media_type for call in calls}) == 1:
-        return calls[0].media_type, b"\n".join([call.body for call in calls])
-    return ENVELOPES, b"\n".join([as_envelopes(call.media_type, call.body) for call in calls])
+    bodies = [call.shared_body() for call in calls]
+    if len({media_type for media_type, _ in bodies}) == 1:
+        return bodies[0][0], b"\n".join([body for _, body in bodies])
+    return ENVELOPES, b"\n".join([as_envelopes(*one) for one in bodies])
+
+
+def appended_of(fields: Json) -> Appended:
+    count, first, last, cursor = (fields[name] for name in ("count", "first", "last", "cursor"))
+    return Appended(count, first, last, cursor, fields.get("duplicate", False), fields.get("duplicates", 0))
+
+
+def _as_alone(call: Append, own: Appended) -> Appended:
+    """A call with one key counts its events even if it is a duplicate, whether or not it has shared its request."""
+    return Appended(1, own.first, own.last, own.cursor, duplicate=True) if call.key and own.duplicates else own
 
 
 def doubtful(error: TidemarkError) -> TidemarkError:

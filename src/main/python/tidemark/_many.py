@@ -6,13 +6,24 @@ from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import TypedDict
 
-from ._batches import Producer
+from ._batches import Producer, appended_of
 from ._connection import Backoff, Connection
 from ._errors import TidemarkError, Unavailable, error_of, no_acknowledgement
 from ._network import try_s
 from ._runtime import Request, Watch
 from ._values import Appended
-from ._wire import BYTES, ENVELOPES, Json, check_options, encode_parts, listed, target_of
+from ._wire import (
+    BYTES,
+    ENVELOPES,
+    Json,
+    KeyFunction,
+    check_options,
+    encode_parts,
+    keys_of,
+    listed,
+    target_of,
+    with_keys,
+)
 
 WAITING_BYTES_MAX = 256 << 20
 FAILED_SHOWN_MAX = 5
@@ -25,6 +36,7 @@ class ManyOptions(TypedDict, total=False):
     headers: Mapping[str, str] | None
     expire_after: str | timedelta | None
     finish_after_idle: str | timedelta | None
+    idempotency_key: KeyFunction | None
 
 
 class Parts:
@@ -41,6 +53,12 @@ class Parts:
         self.open = encode_parts(lists, options.get("content_type"), options.get("headers"))
         if not self.open:
             raise ValueError("there is nothing to append")
+        key_of = options.get("idempotency_key")
+        self.has_keys = key_of is not None
+        if key_of is not None:
+            if not callable(key_of):
+                raise TypeError("for append_many, idempotency_key is a function of the value")
+            self.open = {name: with_keys(lines, keys_of(lists[name], key_of)) for name, lines in self.open.items()}
         self.streams = list(self.open)
         self.forbidden: dict[str, bytes] = {}
         """The parts that another token may store."""
@@ -65,7 +83,7 @@ class Parts:
             if "problem" in outcome:
                 self._fail(stream, error_of(outcome["problem"]))
             else:
-                self._appended[stream] = Appended(*(outcome[name] for name in ("count", "first", "last", "cursor")))
+                self._appended[stream] = appended_of(outcome)
                 del self.open[stream]
 
     def fail(self, error: TidemarkError) -> None:
@@ -155,7 +173,7 @@ class ManyWriter:
         endpoint = self._connection.endpoint
         if watch.left_s() <= 0:
             return parts.fail(Unavailable(f"the timeout of {endpoint.timeout} s is over"))
-        identity = self.producer.headers(next(self.producer.epochs))
+        identity = {} if parts.has_keys else self.producer.headers(next(self.producer.epochs))
         # An outage counts against all calls that wait, but a long queue doesn't.
         waited_s = time.monotonic() - max(parts.called_s, self._stored_s)
         backoff = Backoff(self._connection, endpoint.retry_for - waited_s)

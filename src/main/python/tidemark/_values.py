@@ -89,6 +89,8 @@ class Appended:
     cursor: str
     duplicate: bool = field(default=False, compare=False, repr=False)
     """For a call with `idempotency_key`: True if an earlier call or try had stored the events."""
+    duplicates: int = field(default=0, compare=False, repr=False)
+    """The events that were skipped for their own keys. The other fields leave them out, unless all were skipped."""
 
 
 @dataclass(frozen=True, slots=True)

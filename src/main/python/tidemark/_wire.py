@@ -6,7 +6,7 @@ import itertools
 import json
 import re
 import secrets
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
@@ -18,6 +18,7 @@ from ._errors import TidemarkError
 from ._values import Event, Gap, Headers
 
 Json = dict[str, Any]
+KeyFunction = Callable[[Any], str | int | UUID]
 
 NDJSON = "application/x-ndjson"
 ENVELOPES = "application/vnd.tidemark.events+ndjson"
@@ -111,6 +112,24 @@ def encode(
 def as_envelopes(media_type: str, body: bytes) -> bytes:
     """A result of `encode` in the form that can join envelopes."""
     return body if media_type == ENVELOPES else b'{"data":%b}' % body.replace(b"\n", b'}\n{"data":')
+
+
+def checked_key(key: object, what: str) -> str:
+    """An idempotency key as it is sent. A whole number or a UUID counts as its text."""
+    text = str(key) if isinstance(key, UUID) or type(key) is int else key
+    if not (isinstance(text, str) and 0 < len(text) <= 255 and text.isascii() and text.isprintable() and text.strip()):
+        raise ValueError(f"{what} must be a str of 1 to 255 printable ASCII characters, not {key!r}")
+    return text
+
+
+def keys_of(values: Iterable[object], key_of: KeyFunction) -> list[str]:
+    return [checked_key(key_of(value), "a result of idempotency_key") for value in values]
+
+
+def with_keys(envelopes: bytes, keys: Sequence[str]) -> bytes:
+    """Gives each envelope its idempotency key."""
+    lines = zip(keys, envelopes.split(b"\n"), strict=True)
+    return b"\n".join([b'{"idempotency_key":%b,%b' % (_json(key).encode(), line[1:]) for key, line in lines])
 
 
 def encode_parts(

@@ -305,8 +305,7 @@ class Writer:
             fields, response = await self._connection.exchange(request)
             self._size.carried(size, time.monotonic() - began_s)
             parts: list[Json | Exception] = parts_in(fields, len(batches)) if shared else [fields]
-            if "Idempotency-Key" not in request.headers:
-                announced = response.header("Tidemark-Parts") == "1"
+            announced = response.header("Tidemark-Parts") == "1"
         except asyncio.CancelledError:
             with self._lock:
                 for batch in route.under_way.pop(batches[0].lane) if route in (self._own, self._shared) else ():
@@ -329,14 +328,16 @@ class Writer:
             if announced is not None:
                 self._announce(announced)
             for batch, part in zip(batches, parts, strict=True):
-                outcomes += batch.note(part, is_final=not (shared and (failed or self._may_pass(part))))
+                outcomes += batch.note(part, is_final=not (shared and (failed or self._may_pass(batch, part))))
                 self._sent.discard(batch.lane)
                 self._place(batch.lane)
             self._wake(but=route if goes_on else None)
             self._complete(outcomes)
 
-    def _may_pass(self, part: Json | Exception) -> bool:
+    def _may_pass(self, batch: Batch, part: Json | Exception) -> bool:
         """True if a part may succeed on its stream's own route, perhaps with the next token."""
+        if batch.calls[0].key and isinstance(part, TidemarkError) and part.kind == "body_changed":
+            return True  # The stream may know the key for a whole body.
         renews = self._connection.endpoint.tokens.function
         return isinstance(part, Unavailable) or (isinstance(part, AccessDenied) and bool(renews))
 

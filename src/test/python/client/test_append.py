@@ -152,6 +152,22 @@ def test_delete_tells_an_absent_stream_from_a_wrong_url(url, client, stream):
     assert [client.delete(stream), client.delete(stream)] == [True, False]
 
 
+def test_each_value_is_stored_once_under_its_own_key(client, stream, data):
+    client.append_all(stream, range(3), idempotency_key=int)
+    grown = client.append_all(stream, range(5), idempotency_key=int)
+    assert (grown.count, grown.duplicates, grown.duplicate) == (2, 3, False)
+    many = client.append_many({stream: [4, 5]}, idempotency_key=int)[stream]
+    assert (many.count, many.duplicates) == (1, 1)
+    with pytest.raises(ValueError, match="idempotency_key"):
+        client.append_all(stream, [{}], idempotency_key=lambda value: value.get("id"))
+
+    sent = [client.send(stream, -1 if n == 2 else n, idempotency_key=str(n)) for n in range(300)]
+    assert [future.exception() is not None for future in sent] == [n == 2 for n in range(300)]
+    results = [future.result() for future in sent[3:]]
+    assert [(result.count, result.duplicate) for result in results] == [(1, n < 6) for n in range(3, 300)]
+    assert data(stream) == list(range(300))
+
+
 def test_an_idempotency_key_holds_across_clients(url, client, stream, data):
     first = client.append_all(stream, [1, 2], idempotency_key="k")
     with tidemark.Client(url) as other:

@@ -2,7 +2,7 @@
 import { asError, Call } from './calls.js';
 import { laneOf } from './lanes.js';
 import { checkTimeLimit, optionsOf } from './options.js';
-import { payloadOfAll, payloadOfOne, checkedHeaders } from './payloads.js';
+import { checkedHeaders, checkedKey, payloadOfAll, payloadOfOne, withKeys } from './payloads.js';
 import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
 import { ISOLATES_CALLS } from './runtime.js';
@@ -15,12 +15,24 @@ const FINISH_OPTIONS = APPEND_OPTIONS.filter(option => option !== 'finish');
 
 /** @type {typeof Api.append} */
 export function append(stream, value, given) {
-  return store(stream, given, options => payloadOfOne(value, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders)));
+  return store(stream, given, options => {
+    if (typeof options.idempotencyKey === 'function') options.idempotencyKey = checkedKey(options.idempotencyKey(value), "the result of 'idempotencyKey'");
+    return payloadOfOne(value, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders));
+  });
 }
 
 /** @type {typeof Api.appendAll} */
 export function appendAll(stream, values, given) {
-  return store(stream, given, options => payloadOfAll(values, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders)));
+  return store(stream, given, options => {
+    /** @type {string[]} */
+    const keys = [];
+    const keyOf = options.idempotencyKey;
+    /** @type {((value: any, at: number) => unknown) | undefined} */
+    const noteKey = typeof keyOf !== 'function' ? undefined : (value, at) => keys.push(checkedKey(keyOf(value), `the key of the value at index ${at}`));
+    const payload = payloadOfAll(values, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders), noteKey);
+    if (noteKey) options.idempotencyKey = undefined;
+    return keys.length > 0 ? withKeys(payload, keys) : payload;
+  });
 }
 
 /** @type {typeof Api.finish} */
@@ -42,10 +54,8 @@ function store(stream, given, encode) {
     if (typeof options.finish === 'object') throw unusable("the option 'finish' is a reason, such as 'done'");
     if (options.ifMatch !== undefined && !/^"?[\w-]+"?$/.test(options.ifMatch)) throw unusable("the option 'ifMatch' isn't a cursor or an id");
     const key = options.idempotencyKey;
-    if (key !== undefined && !(typeof key === 'string' && /^[ -~]{1,255}$/.test(key) && key.trim())) {
-      throw unusable("the option 'idempotencyKey' must be a string of 1 to 255 printable ASCII characters");
-    }
-    // Such a call has a producer of its own, and a stream remembers ten times as many keys.
+    if (key !== undefined && typeof key !== 'function') checkedKey(typeof key === 'string' && key, "the option 'idempotencyKey'");
+    // Such a call has a producer of its own, and a stream remembers far more keys than producers.
     if (ISOLATES_CALLS) options.idempotencyKey ??= newProducer().id;
     checkTimeLimit('timeoutMs', options.timeoutMs, 1);
     const payload = encode(options);

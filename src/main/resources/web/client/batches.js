@@ -25,7 +25,7 @@ import { pauseMs, sleep } from './retries.js';
  * @returns {Promise<void>}
  */
 export function sendBatch(lane, calls, producer, tried) {
-  const identity = new Identity(producer, tried?.epoch, calls[0].options.idempotencyKey);
+  const identity = new Identity(producer, tried?.epoch, calls[0].hasKeys);
   if (tried?.failure) identity.note(calls, tried.failure);
   return sendAs(identity, lane, calls, tried);
 }
@@ -60,7 +60,8 @@ async function sendAs(identity, lane, calls, tried) {
     } catch (/** @type {any} */ failure) {
       isFixed ||= isUnsettled(failure);
       identity.note(sent, failure);
-      const other = failure.type === `${PROBLEM}body_changed` ? identity.otherThan(sent) : undefined;
+      const isChanged = failure.type === `${PROBLEM}body_changed`;
+      const other = isChanged && !calls[0].hasKeys ? identity.otherThan(sent) : undefined;
       if (other) isFixed = true;
       const stored = isFixed || identity.mayHaveStored(calls[0], failure) ? 'unknown' : 'no';
       for (const call of calls) call.stored = stored;
@@ -69,7 +70,7 @@ async function sendAs(identity, lane, calls, tried) {
       if (isTimeout(failure) && timeouts++ === 0) lane.allowForUpload(calls, tryMs(bytes) - tryMs(0));
       // Without an identity, the calls are sent again only while nothing can be stored.
       const mayFollow = identity.headers !== undefined || (stored === 'no' && (!failure.status || isTidemarks(failure)));
-      const maySplit = mayFollow && !isFixed && calls.length > 1;
+      const maySplit = mayFollow && (!isFixed || calls[0].hasKeys) && calls.length > 1;
       if (other) {
         earlier = other;
       } else if (guard && failure.status === 412) {
@@ -80,7 +81,7 @@ async function sendAs(identity, lane, calls, tried) {
         continue;
       } else if (maySplit && isTooSlow(failure, bytes) && !isTidemarks(failure) && !identity.hasRepeated) {
         identity.hasRepeated = true;
-      } else if (maySplit && (CONTENT_REFUSALS.includes(failure.status) || isTooSlow(failure, bytes))) {
+      } else if (maySplit && (CONTENT_REFUSALS.includes(failure.status) || isTooSlow(failure, bytes) || (isChanged && calls[0].hasKeys))) {
         for (const half of [calls.slice(0, calls.length >> 1), calls.slice(calls.length >> 1)]) {
           identity.renewUnlessNeeded();
           await sendAs(identity, lane, half);
@@ -120,7 +121,7 @@ async function pauseForRetry(calls, failure, failures, stored) {
  * @returns {Record<string, string> | undefined} the header that keeps `sameStream` from creating a stream; only where order is final at once
  */
 function guardOf({ cursor }, call) {
-  return call.options.sameStream && !call.hasCondition && cursor?.startsWith('1') ? { 'If-Match': `"${cursor}"` } : undefined;
+  return call.options.sameStream && !call.hasCondition && !call.payload.hasKeys && cursor?.startsWith('1') ? { 'If-Match': `"${cursor}"` } : undefined;
 }
 
 /**
@@ -128,7 +129,7 @@ function guardOf({ cursor }, call) {
  * @returns {{type: string, body: import('./payloads.js').Body}} the same for each try, on either route
  */
 export function bodyOfBatch(calls) {
-  return calls.length > 1 ? joinedBody(calls.map(call => call.payload)) : calls[0].payload;
+  return calls.length > 1 ? joinedBody(calls.map(call => call.sharedPayload)) : calls[0].sharedPayload;
 }
 
 /** @param {Call[]} calls */
@@ -146,11 +147,13 @@ function bytesOfBatch(calls) {
 async function postBatch(lane, calls, headers, timeouts) {
   const { url, keepalive, finish, finishAfterIdle, expireAfter, ifMatch, ifEmpty } = calls[0].options;
   const ids = calls.length > 1 || undefined;
-  const { type, body } = bodyOfBatch(calls);
+  const key = calls.length > 1 ? undefined : calls[0].key;
+  const { type, body } = key === undefined ? bodyOfBatch(calls) : calls[0].payload;
   const address = (ids ?? finish ?? finishAfterIdle ?? expireAfter) === undefined
     ? lane.address ??= addressOf(url, lane.stream, 'events')
     : addressOf(url, lane.stream, 'events', { ids, finish, finish_after_idle: finishAfterIdle, expire_after: expireAfter });
   headers['Content-Type'] = type;
+  if (key !== undefined) headers['Idempotency-Key'] = key;
   if (ifMatch !== undefined) headers['If-Match'] = `"${`${ifMatch}`.replaceAll('"', '')}"`;
   if (ifEmpty) headers['If-None-Match'] = '*';
   const bytes = bytesOfBatch(calls);
@@ -159,7 +162,7 @@ async function postBatch(lane, calls, headers, timeouts) {
   const post = async (keepalive = false) => {
     const answer = await ask(address, calls[0].access, { method: 'POST', headers, body, until, keepalive });
     lane.routes.size.carried(bytes, performance.now() - began);
-    if (headers['Producer-Id']) lane.routes.noteSupport(answer);
+    lane.routes.noteSupport(answer);
     return acknowledgementIn(answer, address);
   };
   return keepalive ? withKeepalive(calls[0], post) : post();
@@ -168,11 +171,13 @@ async function postBatch(lane, calls, headers, timeouts) {
 /**
  * @param {Lane} lane
  * @param {Call[]} calls
- * @param {Api.Appended & {ids?: string[]}} whole the acknowledgement, which loses its ids
+ * @param {Api.Appended & {ids?: string[], skipped?: number[]}} whole the acknowledgement, which loses those two
  */
 export function handOut(lane, calls, whole) {
   const { ids } = whole;
+  const skipped = whole.skipped && new Set(whole.skipped);
   if (ids !== undefined) delete whole.ids;
+  if (skipped) delete whole.skipped;
   const isNew = lane.cursor !== undefined && !sameGeneration(lane.cursor, whole.cursor);
   lane.isReplaced = isNew && Boolean(calls[0].options.sameStream);
   if (isNew) {
@@ -186,9 +191,29 @@ export function handOut(lane, calls, whole) {
   for (const call of calls) {
     const count = call.payload.lines;
     const last = calls.length > 1 && ids?.[at + count - 1];
-    call.settle(last ? { ...whole, count, first: ids[at], last, cursor: cursorWithin(whole.cursor, last) } : whole);
+    let own = last ? { ...whole, count, first: ids[at], last, cursor: cursorWithin(whole.cursor, last) } : whole;
+    if (last && skipped) own = withoutSkipped(own, ids.slice(at, at + count).filter((_, index) => !skipped.has(at + index)));
+    call.settle(call.key === undefined ? own : asByHeader(own));
     at += count;
   }
+}
+
+/**
+ * @param {Api.Appended} all the result of a call, as if all its events were stored now
+ * @param {string[]} stored the ids of those that were
+ * @returns {Api.Appended}
+ */
+function withoutSkipped(all, stored) {
+  const { length } = stored;
+  return { ...all, count: length, duplicates: all.count - length, duplicate: length === 0, first: stored[0] ?? all.first, last: stored.at(-1) ?? all.last };
+}
+
+/**
+ * @param {Api.Appended} result of a call with one key
+ * @returns {Api.Appended} the same whether or not the call has shared its request
+ */
+function asByHeader({ duplicates = 0, ...rest }) {
+  return { ...rest, count: rest.count + duplicates };
 }
 
 /** @param {string} stream */
@@ -218,7 +243,7 @@ async function acknowledgementIn(answer, address) {
 
 /** @param {any} fields */
 export function isAcknowledgement(fields) {
-  return typeof fields?.first === 'string' && typeof fields.last === 'string' && fields.count > 0;
+  return typeof fields?.first === 'string' && typeof fields.last === 'string' && (fields.count > 0 || fields.duplicates > 0);
 }
 
 /**

@@ -1,5 +1,5 @@
 // An append from its call to its result, and the memory that all of them hold.
-import { sizeOf } from './payloads.js';
+import { sizeOf, withKeys } from './payloads.js';
 import { errorOf } from './problems.js';
 import { DEADLINE_MS, lastMessageOf } from './retries.js';
 import { ISOLATES_CALLS } from './runtime.js';
@@ -97,17 +97,36 @@ export class Call {
     return this.options.ifMatch !== undefined || Boolean(this.options.ifEmpty);
   }
 
+  /** The key of the whole call. */
+  get key() {
+    return /** @type {string | undefined} */ (this.options.idempotencyKey);
+  }
+
+  /** True if keys take the place of a producer. */
+  get hasKeys() {
+    return this.key !== undefined || Boolean(this.payload.hasKeys);
+  }
+
+  /** The payload in a request with other calls. The key of a single event is then in its envelope. */
+  get sharedPayload() {
+    return this.key === undefined ? this.payload : withKeys(this.payload, [this.key.trim()]);
+  }
+
+  /** True if the call's key needs the request's header. */
+  get #needsHeader() {
+    return this.key !== undefined && (this.payload.lines !== 1 || Boolean(this.options.sameStream));
+  }
+
   get #goesAlone() {
-    return this.payload.lines === 0 || this.options.finish !== undefined || this.options.keepalive || this.hasCondition
-      || this.options.idempotencyKey !== undefined;
+    return this.payload.lines === 0 || this.options.finish !== undefined || this.options.keepalive || this.hasCondition || this.#needsHeader;
   }
 
   /** True if the call may share a request with those for other streams. */
   get mayBePart() {
-    const { shareRequests = true, finish, sameStream, contentType, idempotencyKey } = this.options;
+    const { shareRequests = true, finish, sameStream, contentType } = this.options;
     // The user's own envelopes may have ids, which only the stream's route takes.
     const mayImport = contentType !== undefined && /vnd\.tidemark/i.test(contentType);
-    return shareRequests && finish === undefined && !sameStream && !this.hasCondition && !mayImport && idempotencyKey === undefined;
+    return shareRequests && finish === undefined && !sameStream && !this.hasCondition && !mayImport && !this.#needsHeader;
   }
 
   /** @param {Call} other */
@@ -117,7 +136,7 @@ export class Call {
 
   /** @param {Call} other */
   maySendWith(other) {
-    return !this.#goesAlone && !other.#goesAlone && this.hasOptionsOf(other);
+    return !this.#goesAlone && !other.#goesAlone && this.hasKeys === other.hasKeys && this.hasOptionsOf(other);
   }
 
   /** @param {Api.Appended | Promise<never>} outcome ignored if the call has one */

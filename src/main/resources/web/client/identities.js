@@ -19,22 +19,22 @@ export class Identity {
   /** @type {Map<Call[], boolean>} the bodies that have failed, and whether each counts as possibly stored */
   #failed = new Map();
   #producer;
-  #key;
+  #hasKeys;
 
   /**
    * @param {import('./producers.js').Producer} producer
    * @param {number} [epoch] of a try in a shared request
-   * @param {string} [key] the caller's own idempotency key, which nothing replaces
+   * @param {boolean} [hasKeys] true if the calls have their own idempotency keys, which nothing replaces
    */
-  constructor(producer, epoch, key) {
+  constructor(producer, epoch, hasKeys) {
     this.#producer = producer;
-    this.#key = key;
+    this.#hasKeys = hasKeys;
     this.renew(epoch);
   }
 
   /** With an epoch for each request, the server refuses a late copy of one that was given up. */
   renew(epoch = this.#producer.epoch++) {
-    this.headers = this.#key ? { 'Idempotency-Key': this.#key } : { 'Producer-Id': this.#producer.id, 'Producer-Epoch': `${epoch}`, 'Producer-Seq': '0' };
+    this.headers = this.#hasKeys ? {} : { 'Producer-Id': this.#producer.id, 'Producer-Epoch': `${epoch}`, 'Producer-Seq': '0' };
     this.hasRepeated = false;
     this.forget();
   }
@@ -57,7 +57,7 @@ export class Identity {
    */
   yieldsTo(failure) {
     const { headers } = this;
-    if (!headers || this.#key || failure.type !== PROBLEM + (headers['Producer-Id'] ? 'too_many_producers' : 'too_many_keys')) return false;
+    if (!headers || this.#hasKeys || failure.type !== PROBLEM + (headers['Producer-Id'] ? 'too_many_producers' : 'too_many_keys')) return false;
     this.headers = headers['Producer-Id'] ? { 'Idempotency-Key': `${this.#producer.id}-${this.#producer.epoch++}` } : undefined;
     this.forget();
     return true;

@@ -5,7 +5,7 @@ import { jsonOf } from './json.js';
 import { isTimeout, mayHaveStored, mayPass, TIMES, tryMs } from './network.js';
 import { checkTimeLimit, optionsOf } from './options.js';
 import { errorOfPart } from './parts.js';
-import { ENVELOPES, checkedHeaders } from './payloads.js';
+import { ENVELOPES, checkedHeaders, checkedKey } from './payloads.js';
 import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
 import { ask, streamsAddress } from './requests.js';
@@ -16,7 +16,7 @@ import { sourceOf } from './tokens.js';
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { WholeResponse } from './dispatch.js' */
 
-const MANY_OPTIONS = ['url', 'token', 'deadlineMs', 'finishAfterIdle', 'expireAfter', 'maxQueuedBytes', 'timeoutMs', 'useFetch'];
+const MANY_OPTIONS = ['url', 'token', 'deadlineMs', 'finishAfterIdle', 'expireAfter', 'maxQueuedBytes', 'timeoutMs', 'useFetch', 'idempotencyKey'];
 const FAILED_SHOWN_MAX = 5;
 
 /** @typedef {{stream: string, lines: string[], inDoubt: boolean, appended?: Api.AppendedTo, failure?: any}} Part */
@@ -29,11 +29,15 @@ export function appendMany(envelopes, given) {
   try {
     const options = optionsOf(given, MANY_OPTIONS);
     checkTimeLimit('timeoutMs', options.timeoutMs, 1);
-    const parts = partsOf(envelopes);
+    if (typeof envelopes === 'string' || !envelopes?.[Symbol.iterator]) throw unusable('appendMany takes an array such as [{ stream, data }]');
+    const all = Array.from(envelopes);
+    const keys = keysOf(all, options.idempotencyKey);
+    const parts = partsOf(all, keys);
     // The route lies beside /v1/streams.
     const address = streamsAddress(options.url, '/../events', { finish_after_idle: options.finishAfterIdle, expire_after: options.expireAfter });
     const events = parts.reduce((sum, part) => sum + part.lines.length, 0);
-    const call = new Call({ type: ENVELOPES, body: bodyOfParts(parts), lines: 0, events }, options, parts.length > 1 ? `${parts[0].stream}, …` : parts[0].stream);
+    const call = new Call({ type: ENVELOPES, body: bodyOfParts(parts), lines: 0, events, hasKeys: keys.length > 0 },
+      { ...options, idempotencyKey: undefined }, parts.length > 1 ? `${parts[0].stream}, …` : parts[0].stream);
     call.onTimeout = failure => settleParts(parts.map(part => (
       part.failure && !mayPass(part.failure) ? part : { ...part, failure, inDoubt: part.inDoubt || call.stored === 'unknown' })), call);
     const server = address.origin + address.pathname;
@@ -47,19 +51,34 @@ export function appendMany(envelopes, given) {
 }
 
 /**
- * @param {Iterable<Api.Envelope>} envelopes
+ * A request with keys has no producer. So if any event has a key, the others get random ones, and a retry stays safe.
+ *
+ * @param {Api.Envelope[]} envelopes
+ * @param {unknown} keyOf the option
+ * @returns {(string | undefined)[]} a key for each envelope but a finish; empty if none has one
+ */
+function keysOf(envelopes, keyOf) {
+  if (keyOf !== undefined && typeof keyOf !== 'function') throw unusable("for appendMany, the option 'idempotencyKey' is a function of the envelope");
+  if (!keyOf && envelopes.every(envelope => (envelope?.idempotency_key ?? undefined) === undefined)) return [];
+  return envelopes.map((envelope, at) => (typeof envelope?.finish === 'string'
+    ? undefined
+    : checkedKey(envelope?.idempotency_key ?? (keyOf ? keyOf(envelope) : newProducer().id), `the key of the envelope at index ${at}`)));
+}
+
+/**
+ * @param {Api.Envelope[]} envelopes
+ * @param {(string | undefined)[]} keys
  * @returns {Part[]} in the order of their first envelopes
  */
-function partsOf(envelopes) {
-  if (typeof envelopes === 'string' || !envelopes?.[Symbol.iterator]) throw unusable('appendMany takes an array such as [{ stream, data }]');
+function partsOf(envelopes, keys) {
   /** @type {Map<string, Part>} */
   const parts = new Map();
-  Array.from(envelopes).forEach((envelope, at) => {
+  envelopes.forEach((envelope, at) => {
     const stream = envelope?.stream;
     if (typeof stream !== 'string') throw unusable(`the envelope at index ${at} has no 'stream'`);
     const part = parts.get(stream) ?? { stream, lines: [], inDoubt: false };
     parts.set(stream, part);
-    part.lines.push(jsonOf(envelope, `the envelope at index ${at}`));
+    part.lines.push(jsonOf(keys[at] === undefined ? envelope : { ...envelope, idempotency_key: keys[at] }, `the envelope at index ${at}`));
     checkedHeaders(envelope.headers);
   });
   if (parts.size === 0) throw new RangeError('there is nothing to append');
@@ -80,7 +99,8 @@ function bodyOfParts(parts) {
  * @param {import('./producers.js').Producer} producer
  */
 async function sendParts(address, parts, call, producer) {
-  const headers = { 'Content-Type': ENVELOPES, 'Producer-Id': producer.id, 'Producer-Epoch': `${producer.epoch++}`, 'Producer-Seq': '0' };
+  const writer = { 'Producer-Id': producer.id, 'Producer-Epoch': `${producer.epoch++}`, 'Producer-Seq': '0' };
+  const headers = { 'Content-Type': ENVELOPES, ...!call.hasKeys && writer };
   for (let open = parts, failures = 0, timeouts = 0; open.length > 0 && call.isOpen; failures++) {
     const body = open.length === parts.length ? call.payload.body : bodyOfParts(open);
     // The server begins parts for as long as an ordinary append may take.

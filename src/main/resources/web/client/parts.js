@@ -16,14 +16,14 @@ const BEYOND_ASCII = /[^\0-\x7f]/;
 
 /**
  * @param {string} stream
- * @param {string} producer
+ * @param {string | undefined} producer undefined if the events have keys
  * @param {number} epoch
  * @param {{type: string, body: Body}} content
  * @returns {Framed}
  */
 export function partOf(stream, producer, epoch, { type, body }) {
   const bytes = typeof body !== 'string' ? lengthOf(body) : (BEYOND_ASCII.test(body) ? new TextEncoder().encode(body) : body).length;
-  const writer = `"stream":${JSON.stringify(`${stream}`)},"producer":"${producer}","epoch":${epoch},"seq":0`;
+  const writer = `"stream":${JSON.stringify(`${stream}`)}${producer ? `,"producer":"${producer}","epoch":${epoch},"seq":0` : ''}`;
   return { head: `{${writer},"content_type":${JSON.stringify(`${type}`.trim())},"bytes":${bytes}}`, body, bytes };
 }
 

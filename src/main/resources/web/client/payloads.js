@@ -22,6 +22,7 @@ const ENVELOPE_CHARS = 36;
  * @property {number} [events] their number, unless that is 1
  * @property {number} lines the number of events if the body can be joined with others as lines, else 0
  * @property {Uint8Array} [binary] the bytes of an event that joins others as an envelope
+ * @property {boolean} [hasKeys] true if the body is envelopes with an idempotency key in each
  */
 
 /**
@@ -66,11 +67,34 @@ export function checkedHeaders(headers) {
  */
 export function joinedBody(payloads) {
   if (!payloads.some(({ type, binary }) => binary || type === ENVELOPES)) return { type: NDJSON, body: payloads.map(({ body }) => body).join('\n') };
-  const lines = payloads.map(({ type, body, binary }) => {
-    if (typeof body !== 'string') return envelopeOf(binary, type);
-    return type === ENVELOPES ? body : `{"data":${body.replaceAll('\n', '}\n{"data":')}}`;
-  });
-  return { type: ENVELOPES, body: lines.join('\n') };
+  return { type: ENVELOPES, body: payloads.map(envelopesOf).join('\n') };
+}
+
+/** @param {Payload} payload one that can be joined, or that of {@link payloadOfAll} */
+function envelopesOf({ type, body, binary }) {
+  if (typeof body !== 'string') return envelopeOf(binary, type);
+  return type === ENVELOPES ? body : `{"data":${body.replaceAll('\n', '}\n{"data":')}}`;
+}
+
+/**
+ * @param {Payload} payload as for {@link envelopesOf}
+ * @param {string[]} keys one for each event
+ * @returns {Payload}
+ */
+export function withKeys(payload, keys) {
+  const body = envelopesOf(payload).split('\n').map((line, at) => `{"idempotency_key":${JSON.stringify(keys[at])},${line.slice(1)}`).join('\n');
+  return { type: ENVELOPES, body, lines: keys.length, events: keys.length, hasKeys: true };
+}
+
+/**
+ * @param {unknown} key a whole number counts as its digits
+ * @param {string} what names the key's source in an error
+ * @returns {string}
+ */
+export function checkedKey(key, what) {
+  if (typeof key === 'bigint' || Number.isSafeInteger(key)) return `${key}`;
+  if (typeof key === 'string' && /^[ -~]{1,255}$/.test(key) && key.trim()) return key;
+  throw unusable(`${what} must be a string of 1 to 255 printable ASCII characters`);
 }
 
 /**
@@ -100,13 +124,17 @@ function isBlob(value) {
  * @param {string | undefined} contentType
  * @param {boolean} mayBeEmpty
  * @param {object} [headers] of each event
+ * @param {(value: unknown, at: number) => unknown} [see] gets each value, because an iterator gives it only once
  * @returns {Payload}
  */
-export function payloadOfAll(values, contentType, mayBeEmpty, headers) {
+export function payloadOfAll(values, contentType, mayBeEmpty, headers, see) {
   if (typeof values === 'string' || !values?.[Symbol.iterator]) throw new TypeError('appendAll takes an array of values');
   if (typeOf(values) === 'Uint8Array') throw unusable("appendAll() would make an event of each byte; use append() with 'contentType'");
   const isJson = contentType === undefined;
-  const lines = Array.from(values, (value, at) => (isJson ? jsonOf(value, `the value at index ${at}`) : envelopeOf(value, contentType)));
+  const lines = Array.from(values, (value, at) => {
+    see?.(value, at);
+    return isJson ? jsonOf(value, `the value at index ${at}`) : envelopeOf(value, contentType);
+  });
   if (lines.length === 0 && !mayBeEmpty) throw new RangeError('there is nothing to append');
   if (headers) {
     const head = `{"headers":${JSON.stringify(headers)},`;

@@ -52,10 +52,10 @@ export function routesOf(url) {
 /**
  * @param {Call} call
  * @param {any} refusal of its part
- * @returns {boolean} true if the stream's own route may succeed with the next token
+ * @returns {boolean} true if the stream's own route may succeed: with the next token, or with a key that the stream knows for a whole body
  */
-function mayRenew(call, refusal) {
-  return typeof call.options.token === 'function' && [401, 403].includes(refusal.status);
+function maySucceedAlone(call, refusal) {
+  return (typeof call.options.token === 'function' && [401, 403].includes(refusal.status)) || (call.key !== undefined && refusal.status === 409);
 }
 
 /** The appends to one server. */
@@ -162,7 +162,7 @@ export class Routes {
         continue;
       }
       const epoch = this.producer.epoch++;
-      const part = partOf(lane.stream, this.producer.id, epoch, bodyOfBatch(calls));
+      const part = partOf(lane.stream, first.hasKeys ? undefined : this.producer.id, epoch, bodyOfBatch(calls));
       for (const call of calls) {
         events += call.events;
         call.stored = 'unknown';
@@ -187,7 +187,7 @@ export class Routes {
       this.noteSupport(answer);
       turns.forEach((turn, at) => {
         const outcome = outcomes[at];
-        if (outcome instanceof Error) return this.#retry(turn, outcome, !mayPass(outcome) && !mayRenew(turn.first, outcome));
+        if (outcome instanceof Error) return this.#retry(turn, outcome, !mayPass(outcome) && !maySucceedAlone(turn.first, outcome));
         handOut(turn.lane, turn.tried.calls, outcome);
         turn.done();
       });

@@ -137,6 +137,9 @@ public interface ArchiveAppender extends ArchiveReader {
     /** True if the archive has a checkpoint or an event of a producer. Opens the archive. */
     boolean hasProducers();
 
+    /** The position from which {@link #producers} reads: that of the last checkpoint, if there is one. Opens the archive. */
+    Position producersFrom();
+
     /**
      * Fsyncs every file written since the last fsync, and the directory if a file is new. Then reads the last excerpt
      * back.

@@ -61,10 +61,16 @@ final class ExtrasBytes {
             to.number(request.body().high());
             to.number(request.body().low());
             to.number(request.ids().count());
-            to.number(request.ids().starts().length);
-            Arrays.stream(request.ids().starts()).forEach(to::number);
-            to.number(request.ids().lengths().length);
-            Arrays.stream(request.ids().lengths()).forEach(to::number);
+            long[] starts = request.ids().starts();
+            to.number(starts.length);
+            for (long start : starts) {
+                to.number(start);
+            }
+            int[] lengths = request.ids().lengths();
+            to.number(lengths.length);
+            for (int length : lengths) {
+                to.number(length);
+            }
         }
         to.number(extras.voided().size());
         for (OrdinalRange range : extras.voided()) {

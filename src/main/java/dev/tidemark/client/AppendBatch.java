@@ -33,7 +33,7 @@ final class AppendBatch {
     private void add(AppendCall call) {
         calls.add(call);
         events += call.events;
-        bytes += call.body.length;
+        bytes += call.sharedBody().length;
         timed |= call.kind == AppendCall.Kind.TIMED_EVENTS;
     }
 
@@ -42,9 +42,12 @@ final class AppendBatch {
         boolean fits = first.mayJoin()
                 && call.mayJoin()
                 && !last().endsBatch
-                && call.body.length <= Math.min(BYTES_MAX, lineBytesMax) - bytes
+                && first.hasKeys() == call.hasKeys()
+                && call.sharedBody().length <= Math.min(BYTES_MAX, lineBytesMax) - bytes
                 && events + call.events
-                        <= (timed || call.kind == AppendCall.Kind.TIMED_EVENTS ? TIMED_EVENTS_MAX : EVENTS_MAX);
+                        <= ((timed || call.kind == AppendCall.Kind.TIMED_EVENTS) && !call.hasKeys()
+                                ? TIMED_EVENTS_MAX
+                                : EVENTS_MAX);
         if (fits) {
             add(call);
         }
@@ -78,10 +81,10 @@ final class AppendBatch {
 
     byte[] body() {
         if (!isJoined()) {
-            return first.body;
+            return first.sharedBody();
         }
         ByteBuffer body = ByteBuffer.allocate(bytes);
-        calls.forEach(call -> body.put(call.body));
+        calls.forEach(call -> body.put(call.sharedBody()));
         return body.array();
     }
 
@@ -90,7 +93,10 @@ final class AppendBatch {
         // No earlier try can have stored a malformed body.
         boolean isSettled = Doubt.of(refusal) != Doubt.OPEN || refusal.type().equals("urn:tidemark:problem:bad_body");
         boolean mayHelp = OF_THE_CONTENT.contains(refusal.status()) || NetworkRules.isTooSlow(refusal.status(), bytes);
-        if (!isJoined() || !isSettled || !mayHelp) {
+        if (!isJoined()
+                || !(first.hasKeys()
+                        ? mayHelp || refusal.type().equals(ProducerState.BODY_CHANGED)
+                        : isSettled && mayHelp)) {
             return false;
         }
         calls.get(calls.size() / 2 - 1).endsBatch = true;
@@ -102,7 +108,11 @@ final class AppendBatch {
     void stored(Acknowledgement acknowledgement) {
         int from = 0;
         for (AppendCall call : calls) {
-            call.appended = isJoined() ? acknowledgement.part(from, call.events) : acknowledgement.whole();
+            Appended own = isJoined() ? acknowledgement.part(from, call.events) : acknowledgement.whole();
+            // A call with one key counts its events even if it is a duplicate, as it does alone.
+            call.appended = call.key == null || own.duplicates() == 0
+                    ? own
+                    : new Appended(1, own.first(), own.last(), own.cursor(), true);
             from += call.events;
         }
     }

@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import dev.tidemark.client.wire.JsonText;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -40,6 +41,9 @@ final class AppendCall {
     @Nullable
     String key;
 
+    /** The call's envelopes with a key in each, which replace the producer's number too; null if it has none such. Set before the call is queued. */
+    byte @Nullable [] keyed;
+
     // written by the holder of the producer's turn
     /** True if no later call may join this one. */
     boolean endsBatch;
@@ -71,13 +75,22 @@ final class AppendCall {
         for (NewEvent event : events) {
             kind = event.claimsTime() ? Kind.TIMED_EVENTS : kind;
         }
-        return new AppendCall(kind, NewEvent.ENVELOPES, envelopes(events).toByteArray(), events.size(), expect);
+        return ofEnvelopes(kind, events, "", expect);
+    }
+
+    private static AppendCall ofEnvelopes(Kind kind, List<NewEvent> events, String finish, Expect expect) {
+        boolean hasKeys = NewEvent.anyHasKey(events);
+        ByteArrayOutputStream body = new ByteArrayOutputStream(1 << 10);
+        (hasKeys ? NewEvent.withKeys(events) : events).forEach(event -> event.writeEnvelope(body));
+        body.writeBytes(finish.getBytes(StandardCharsets.UTF_8));
+        AppendCall call = new AppendCall(
+                kind, NewEvent.ENVELOPES, body.toByteArray(), events.size() + (finish.isEmpty() ? 0 : 1), expect);
+        call.keyed = hasKeys ? call.body : null;
+        return call;
     }
 
     static AppendCall ofFinish(List<NewEvent> last, String reason, Expect expect) {
-        ByteArrayOutputStream body = envelopes(last);
-        body.writeBytes(("{\"finish\":" + JsonText.quote(reason) + "}\n").getBytes(StandardCharsets.UTF_8));
-        return new AppendCall(Kind.FINISH, NewEvent.ENVELOPES, body.toByteArray(), last.size() + 1, expect);
+        return ofEnvelopes(Kind.FINISH, last, "{\"finish\":" + JsonText.quote(reason) + "}\n", expect);
     }
 
     static AppendCall ofBody(String contentType, byte[] body, Expect expect) {
@@ -88,18 +101,30 @@ final class AppendCall {
         return new AppendCall(Kind.BODY, contentType, body, lines, expect);
     }
 
-    private static ByteArrayOutputStream envelopes(List<NewEvent> events) {
-        ByteArrayOutputStream body = new ByteArrayOutputStream(1 << 10);
-        events.forEach(event -> event.writeEnvelope(body));
-        return body;
+    /** Gives the whole call a key. That of a single event can also go in its envelope, beside those of other calls. */
+    AppendCall withKey(String idempotencyKey) {
+        if (keyed != null) {
+            throw new IllegalArgumentException("give a key either to the call or to its events");
+        }
+        // A header loses the spaces around its value.
+        key = NewEvent.checkedKey(idempotencyKey).strip();
+        if (kind != Kind.BODY && events == 1) {
+            byte[] head = ("{" + NewEvent.keyMember(key)).getBytes(StandardCharsets.US_ASCII);
+            keyed = ByteBuffer.allocate(head.length + body.length - 1)
+                    .put(head)
+                    .put(body, 1, body.length - 1)
+                    .array();
+        }
+        return this;
     }
 
-    AppendCall withKey(String idempotencyKey) {
-        if (!idempotencyKey.matches("[ -~]{1,255}") || idempotencyKey.isBlank()) {
-            throw new IllegalArgumentException("an idempotency key has 1 to 255 printable ASCII characters");
-        }
-        key = idempotencyKey.strip();
-        return this;
+    boolean hasKeys() {
+        return key != null || keyed != null;
+    }
+
+    /** The body in a request with other calls. */
+    byte[] sharedBody() {
+        return keyed == null ? body : keyed;
     }
 
     /** Sets the failure, with the doubt that an earlier batch has left. */
@@ -112,13 +137,15 @@ final class AppendCall {
     }
 
     boolean mayJoin() {
-        return (kind == Kind.EVENTS || kind == Kind.TIMED_EVENTS) && expect.isAnything() && key == null;
+        return (kind == Kind.EVENTS || kind == Kind.TIMED_EVENTS)
+                && expect.isAnything()
+                && (key == null || keyed != null);
     }
 
     /** True if the call may go in a shared request. Envelopes that the user has encoded may be an import, which only the stream's own route accepts. */
     boolean mayShare() {
         return expect.isAnything()
-                && key == null
+                && (key == null || keyed != null)
                 && !(kind == Kind.BODY && contentType.toLowerCase(Locale.ROOT).contains(NewEvent.ENVELOPES));
     }
 

@@ -68,6 +68,11 @@ final class AppendRouter {
         }
     }
 
+    /** Makes one try of an append with keys. They pick the members, so the server routes it. */
+    Acknowledgement sendHome(HttpRequest.Builder request, Duration within) {
+        return acknowledgementIn(sharedRequests.onOwnRoute(() -> nodes.home.call(request, within)));
+    }
+
     private Acknowledgement send(Http node, HttpRequest.Builder request, Duration within) {
         HttpResponse<byte[]> response = sharedRequests.onOwnRoute(() -> node.call(request, within));
         Acknowledgement appended = acknowledgementIn(response);
@@ -82,7 +87,7 @@ final class AppendRouter {
         return appended;
     }
 
-    static Acknowledgement acknowledgementIn(HttpResponse<byte[]> response) {
+    private static Acknowledgement acknowledgementIn(HttpResponse<byte[]> response) {
         return TidemarkException.parsing(
                 "the server's answer isn't an acknowledgement",
                 () -> Acknowledgement.of(JsonFields.of(response.body())));

@@ -56,14 +56,18 @@ final class ManyParts {
 
     private final List<Part> parts = new ArrayList<>();
 
+    /** True if the events have keys, so that the request has no producer. */
+    final boolean hasKeys;
+
     ManyParts(Map<String, ? extends List<NewEvent>> events) {
+        hasKeys = events.values().stream().anyMatch(NewEvent::anyHasKey);
         CharsetEncoder utf8 = StandardCharsets.UTF_8.newEncoder();
         events.forEach((stream, own) -> {
             if (!utf8.canEncode(stream)) {
                 throw new IllegalArgumentException("a stream's name has half of a surrogate pair");
             }
             if (!own.isEmpty()) {
-                parts.add(new Part(stream, own));
+                parts.add(new Part(stream, hasKeys ? NewEvent.withKeys(own) : own));
             }
         });
         if (parts.isEmpty()) {

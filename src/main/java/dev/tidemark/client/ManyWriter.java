@@ -33,11 +33,13 @@ final class ManyWriter {
             throw parts.failure(Http.interrupted(e));
         }
         try {
-            HttpRequest.Builder request = http.request(lifetimes.query, "events")
-                    .header("Content-Type", NewEvent.ENVELOPES)
-                    .header("Producer-Id", id)
-                    .header("Producer-Epoch", Long.toString(epoch++))
-                    .header("Producer-Seq", "0");
+            HttpRequest.Builder request =
+                    http.request(lifetimes.query, "events").header("Content-Type", NewEvent.ENVELOPES);
+            if (!parts.hasKeys) {
+                request.header("Producer-Id", id)
+                        .header("Producer-Epoch", Long.toString(epoch++))
+                        .header("Producer-Seq", "0");
+            }
             try {
                 send(parts, request);
             } catch (TidemarkException refused) {

@@ -127,6 +127,9 @@ public final class Producer {
     /**
      * Appends events consecutively, all or none, and waits for the acknowledgement.
      *
+     * <p>If events have {@linkplain NewEvent#withKey keys}, those with known keys are skipped. Such a call takes no number of this producer, and leaves it in no
+     * doubt: after a failure, repeat the call.
+     *
      * @param events 1 to 10,000, together at most 16 MiB as they are sent, each at most 1 MiB (the server's defaults)
      * @return the acknowledgement: the events are now as safe as the server's {@code redis.fsync} makes them
      * @throws TidemarkException if the events were refused ({@code stored} is {@code NO}), or if the deadline passed and nobody knows whether they were stored
@@ -153,7 +156,7 @@ public final class Producer {
     }
 
     /**
-     * Appends as {@link #append(List)}, unless the stream has stored an append with this key within 15 minutes, from any process. The acknowledgement is then
+     * Appends as {@link #append(List)}, unless the stream {@linkplain NewEvent#withKey knows the key}, from any process. The acknowledgement is then
      * that of a {@link Appended#duplicate}, and other events get 409. The call takes no number of this producer, and leaves it in no doubt: after a failure,
      * repeat the call.
      *
@@ -166,6 +169,17 @@ public final class Producer {
     /** Appends as {@link #append(String, byte[], Expect)}, with a key as for {@link #appendWithKey(String, List)}. */
     public Appended appendWithKey(String idempotencyKey, String contentType, byte[] body, Expect expect) {
         return queue.await(AppendCall.ofBody(contentType, body, expect).withKey(idempotencyKey));
+    }
+
+    /**
+     * Appends envelopes that are encoded already, as {@link #append(List)} does for events with keys.
+     *
+     * @param envelopes lines of {@code application/vnd.tidemark.events+ndjson}. A retry stores a line again unless it has an {@code idempotency_key}
+     */
+    public Appended appendKeyedEnvelopes(byte[] envelopes, Expect expect) {
+        AppendCall call = AppendCall.ofBody(NewEvent.ENVELOPES, envelopes, expect);
+        call.keyed = envelopes;
+        return queue.await(call);
     }
 
     /**

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ProducerState {
     private static final String IN_DOUBT = "an earlier append is in doubt: resend() or abandon() it first";
     private static final String FENCED = "urn:tidemark:problem:producer_fenced";
-    private static final String BODY_CHANGED = "urn:tidemark:problem:body_changed";
+    static final String BODY_CHANGED = "urn:tidemark:problem:body_changed";
     private static final String SEQ_GAP = "urn:tidemark:problem:seq_gap";
     /**
      * Greatest age of an append in doubt that is resent automatically. After 15 minutes, a stream with many producers may forget a producer, and would then
@@ -102,8 +102,11 @@ final class ProducerState {
             return null;
         }
         byte[] body = batch.body();
-        String line = head + ",\"epoch\":" + epoch + ",\"seq\":" + seq + ",\"content_type\":"
-                + JsonText.quote(batch.first.contentType.trim()) + ",\"bytes\":" + body.length + "}\n";
+        String line = (batch.first.hasKeys()
+                        ? "{\"stream\":" + JsonText.quote(stream)
+                        : head + ",\"epoch\":" + epoch + ",\"seq\":" + seq)
+                + ",\"content_type\":" + JsonText.quote(batch.first.contentType.trim()) + ",\"bytes\":" + body.length
+                + "}\n";
         return resources.sharedRequests.add(
                 new SharedRequests.Part(line.getBytes(StandardCharsets.UTF_8), body, batch.events(), lifetimes));
     }
@@ -136,8 +139,8 @@ final class ProducerState {
                     return;
                 }
             }
-            if (batch.first.key != null) {
-                storeWithKey(batch.first, batch.first.key);
+            if (batch.first.hasKeys()) {
+                storeWithKeys(batch, shared);
                 return;
             }
             acknowledgement = sendPastALoss(batch, shared);
@@ -157,24 +160,25 @@ final class ProducerState {
         batch.first.warning = acknowledged(batch, acknowledgement);
     }
 
-    /** Sends a call under its idempotency key, and sets its outcome. The key picks the stripe or member, so the server routes it. */
-    private void storeWithKey(AppendCall call, String key) {
-        Http home = resources.nodes.home;
-        HttpRequest.Builder request = home.request(lifetimes, "streams", stream, "events")
-                .header("Content-Type", call.contentType)
-                .header("Idempotency-Key", key)
-                .POST(new BytesBody(call.body));
+    /** Sends calls under their idempotency keys, and sets their outcomes. Calls that get none must be sent again, in smaller batches. */
+    private void storeWithKeys(AppendBatch batch, SharedRequests.@Nullable Part shared) {
         try {
-            Acknowledgement stored = resources.retryPolicy.append(
-                    call.body.length,
-                    false,
-                    within -> generation.send(
-                            call.expect,
-                            expect -> AppendRouter.acknowledgementIn(home.call(expect.on(request), within))));
-            call.warning = warningsOf(stored);
-            call.appended = stored.whole();
+            Acknowledgement stored = send(batch, shared, batch.isJoined());
+            resources.outage = null;
+            batch.first.warning = warningsOf(stored);
+            batch.stored(stored);
         } catch (TidemarkException e) {
-            call.fail(e);
+            if (batch.splitsAt(e)) {
+                batch.calls.forEach(call -> call.mayBeStored |= e.stored() == Stored.UNKNOWN);
+            } else if (shared != null
+                    && batch.first.key != null
+                    && e.type().equals(BODY_CHANGED)
+                    && !batch.isJoined()) {
+                // The stream may know the key with the hash of a whole request.
+                storeWithKeys(batch, null);
+            } else {
+                batch.failed(e);
+            }
         }
     }
 
@@ -271,17 +275,25 @@ final class ProducerState {
     }
 
     private Acknowledgement onOwnRoute(AppendBatch batch, Duration within) {
-        HttpRequest.Builder request = (batch.isJoined()
-                        ? template(Http.with(lifetimes, "ids", "true"))
-                        : template.copy())
-                .header("Content-Type", batch.first.contentType)
-                .header("Producer-Epoch", Long.toString(epoch))
-                .header("Producer-Seq", Long.toString(seq))
-                .POST(new BytesBody(batch.body()));
+        Map<String, String> query = batch.isJoined() ? Http.with(lifetimes, "ids", "true") : lifetimes;
+        String key = batch.isJoined() ? null : batch.first.key;
+        HttpRequest.Builder request = batch.first.hasKeys()
+                ? resources.nodes.home.request(query, "streams", stream, "events")
+                : (batch.isJoined() ? template(query) : template.copy())
+                        .header("Producer-Epoch", Long.toString(epoch))
+                        .header("Producer-Seq", Long.toString(seq));
+        if (key != null) {
+            request.header("Idempotency-Key", key);
+        }
+        request.header("Content-Type", batch.first.contentType)
+                .POST(new BytesBody(key == null ? batch.body() : batch.first.body));
         long beganNs = resources.nodes.time.nowNs();
         try {
-            Acknowledgement stored =
-                    generation.send(batch.first.expect, expect -> router.send(expect.on(request), within));
+            Acknowledgement stored = generation.send(
+                    batch.first.expect,
+                    expect -> batch.first.hasKeys()
+                            ? router.sendHome(expect.on(request), within)
+                            : router.send(expect.on(request), within));
             resources.sharedRequests.size.carried(batch.bytes(), resources.nodes.time.nowNs() - beganNs);
             return stored;
         } catch (TidemarkException e) {
@@ -330,7 +342,7 @@ final class ProducerState {
     TidemarkException reportedToCaller(AppendCall call, TidemarkException failure) {
         forgetCaller();
         if (failure.stored() == Stored.UNKNOWN
-                && call.key == null
+                && !call.hasKeys()
                 && !failure.type().equals(TidemarkException.RECREATED)) {
             hadUnsettled = true;
             unsettled.put(Thread.currentThread(), call);

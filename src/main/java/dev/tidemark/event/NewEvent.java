@@ -13,10 +13,22 @@ import org.jspecify.annotations.Nullable;
  * @param importId the event's own id if an import keeps that, else null
  * @param line physical line in the request's body, from 1
  * @param rescueLate true to store a late event even if the stream refuses late events
+ * @param key null unless the envelope has one
  */
 @SuppressWarnings("ArrayRecordComponent") // nobody compares events
 public record NewEvent(
-        byte[] payload, String type, long time, @Nullable EventId importId, int line, boolean rescueLate) {
+        byte[] payload,
+        String type,
+        long time,
+        @Nullable EventId importId,
+        int line,
+        boolean rescueLate,
+        @Nullable EventKey key) {
+
+    public NewEvent(byte[] payload, String type, long time, @Nullable EventId importId, int line, boolean rescueLate) {
+        this(payload, type, time, importId, line, rescueLate, null);
+    }
+
     public NewEvent(byte[] payload, String type, long time, @Nullable EventId importId) {
         this(payload, type, time, importId, 1, false);
     }
@@ -35,7 +47,21 @@ public record NewEvent(
     }
 
     public NewEvent rescuedIfLate() {
-        return new NewEvent(payload, type, time, importId, line, true);
+        return new NewEvent(payload, type, time, importId, line, true, key);
+    }
+
+    public NewEvent withKey(EventKey given) {
+        return new NewEvent(payload, type, time, importId, line, rescueLate, given);
+    }
+
+    /** The first event that has a key; null if none has. */
+    public static @Nullable NewEvent firstKeyed(List<NewEvent> events) {
+        for (int i = 0; i < events.size(); i++) {
+            if (events.get(i).key != null) {
+                return events.get(i);
+            }
+        }
+        return null;
     }
 
     /** An event with a JSON payload and nothing else. */

@@ -14,6 +14,9 @@ public record Producer(String id, long epoch, long seq) {
     /** Separates an id from its owner. No client can send this character in an id. */
     private static final char OWNED = '\t';
 
+    /** Stands for the {@link EventKey}s of a request. It is never stored; see {@link #withKey}. */
+    public static final Producer EVENT_KEYS = idempotencyKey("");
+
     public static Producer idempotencyKey(String key) {
         return new Producer(key, -1, 0);
     }
@@ -33,6 +36,20 @@ public record Producer(String id, long epoch, long seq) {
     public @Nullable String owner() {
         int end = id.indexOf(OWNED);
         return end < 0 ? null : id.substring(end + 1);
+    }
+
+    public boolean isOwned() {
+        return id.indexOf(OWNED) >= 0;
+    }
+
+    /** True for {@link #EVENT_KEYS}, with or without an owner. */
+    public boolean isEventKeys() {
+        return isIdempotencyKey() && (id.isEmpty() || id.charAt(0) == OWNED);
+    }
+
+    /** For {@link #EVENT_KEYS}: one event's key, with the same owner. */
+    public Producer withKey(EventKey key) {
+        return idempotencyKey(id.isEmpty() ? key.text() : key.text() + id);
     }
 
     public boolean isIdempotencyKey() {

@@ -23,6 +23,8 @@ public final class RequestIds {
     public static final int RUNS_MAX = 32;
     static final int TEXT_LENGTH_MAX = RUNS_MAX * (EventId.LENGTH + 8) + 8;
 
+    private static final int[] ONE = {1};
+
     private final int count;
     private final long[] starts;
     private final int[] lengths;
@@ -35,6 +37,9 @@ public final class RequestIds {
 
     /** The ids at these positions, at least one. */
     public static RequestIds of(List<Position> positions) {
+        if (positions.size() == 1) {
+            return new RequestIds(1, new long[] {EventId.of(positions.get(0)).number()}, ONE);
+        }
         long[] starts = new long[RUNS_MAX];
         int[] lengths = new int[RUNS_MAX];
         int runs = 0;
@@ -90,6 +95,16 @@ public final class RequestIds {
     /** True if all ids are known. */
     public boolean isWhole() {
         return lengths.length > 0;
+    }
+
+    /** True if each id follows the one before. */
+    public boolean isOneRun() {
+        return lengths.length == 1;
+    }
+
+    /** The number of the first id. */
+    public long firstNumber() {
+        return starts[0];
     }
 
     /** Numbers of the first id of each run. If the ids are scattered: of the first, last and highest id. */

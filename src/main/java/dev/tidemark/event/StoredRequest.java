@@ -22,23 +22,30 @@ public record StoredRequest(Producer producer, @Nullable BodyHash body, RequestI
     /** Number of requests that are remembered of a producer. */
     public static final int PER_PRODUCER = 5;
 
-    /** Time for which an idempotency key is remembered. */
+    /** Time for which every idempotency key is remembered. */
     public static final long KEY_MS = 15 * 60_000L;
 
-    /** Requests of one stripe, without those that later ones have made needless. */
+    /** Number of the newest idempotency keys that are remembered for {@link #NEWEST_KEYS_MS}. A checkpoint has only these. */
+    public static final int NEWEST_KEYS = 10_000;
+
+    public static final long NEWEST_KEYS_MS = 7 * 24 * 3_600_000L;
+
+    /** Requests of one stripe, without those that later ones have made needless, and with only the {@link #NEWEST_KEYS}. */
     public static List<StoredRequest> withoutOutdated(List<StoredRequest> all) {
         List<StoredRequest> newestFirst = all.stream()
                 .distinct()
                 .sorted(Comparator.comparingLong(StoredRequest::storedMs)
                         .thenComparingLong(request -> request.producer.epoch())
                         .thenComparingLong(request -> request.producer.seq())
+                        .thenComparing(request -> request.ids.first())
                         .reversed())
                 .toList();
         Map<String, Integer> seen = new HashMap<>();
         List<StoredRequest> kept = new ArrayList<>();
+        int keys = 0;
         for (StoredRequest request : newestFirst) {
             boolean needed = request.producer.isIdempotencyKey()
-                    ? request.storedMs >= newestFirst.get(0).storedMs - KEY_MS
+                    ? ++keys <= NEWEST_KEYS && request.storedMs >= newestFirst.get(0).storedMs - NEWEST_KEYS_MS
                     : seen.merge(request.producer.id(), 1, Integer::sum) <= PER_PRODUCER;
             if (needed) {
                 kept.add(request);
@@ -46,6 +53,10 @@ public record StoredRequest(Producer producer, @Nullable BodyHash body, RequestI
         }
         Collections.reverse(kept);
         return kept;
+    }
+
+    public boolean isKey() {
+        return producer.isIdempotencyKey();
     }
 
     /** The request that begins with this event; null if none does. */

@@ -1,5 +1,6 @@
 package dev.tidemark.fold;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Chunk;
@@ -10,12 +11,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the producers' requests that one stream's archive holds, and writes checkpoints of them into the archive. A
  * keeper needs these requests to recognize retries after a restart. With checkpoints, a start reads only the last one
  * and a bounded number of later events.
+ *
+ * <p>Of the idempotency keys, a checkpoint has only the newest; see {@link StoredRequest#NEWEST_KEYS}. They would take
+ * too much memory here, so they are only counted, and are read from the archive again for each checkpoint.
  *
  * <p>The requests are loaded from the archive when they are first needed, so never for a stream without producers. Runs
  * on the stream's lane.
@@ -28,6 +33,9 @@ final class ProducerCheckpoints {
      * with events.
      */
     static final int EVENTS_PER_REQUEST = 8;
+
+    /** The same for each idempotency key. It is lower, because each stream that wakes reads these events. */
+    static final int EVENTS_PER_KEY = 4;
 
     /** The value of {@link #events} if the last checkpoint's position is unknown: large, but safe to add to. */
     private static final long UNKNOWN = Long.MAX_VALUE / 2;
@@ -46,6 +54,9 @@ final class ProducerCheckpoints {
     private boolean awaitsPublication;
     /** Number of events since the last checkpoint. */
     private long events;
+    /** The most idempotency keys that the next checkpoint can have. */
+    private long keys;
+
     /** Number of slices since the last checkpoint. */
     private long slicesSince;
     /** True if an event since the last checkpoint had a producer. */
@@ -63,24 +74,50 @@ final class ProducerCheckpoints {
         if (!known && !archive.hasProducers()) {
             return List.of();
         }
-        load();
-        ProducerHistory history = histories.get(stripe);
-        return history == null ? List.of() : history.all();
+        Map<Integer, List<StoredRequest>> read = load();
+        return withKeys(stripe, read == null && keys > 0 ? archive.producers() : read);
     }
 
-    private void load() {
+    /** The requests of a stripe's producers, and the keys among the requests that were read. */
+    private List<StoredRequest> withKeys(int stripe, @Nullable Map<Integer, List<StoredRequest>> read) {
+        ProducerHistory history = histories.get(stripe);
+        List<StoredRequest> all = history == null ? new ArrayList<>() : history.all();
+        if (read != null) {
+            read.getOrDefault(stripe, List.of()).stream()
+                    .filter(StoredRequest::isKey)
+                    .forEach(all::add);
+        }
+        return all;
+    }
+
+    /** Returns what it has read from the archive; null if the requests were known. */
+    private @Nullable Map<Integer, List<StoredRequest>> load() {
         if (known) {
-            return;
+            return null;
         }
         histories.clear();
-        archive.producers().forEach((stripe, requests) -> of(stripe).rememberAll(requests));
-        known = true;
-        // The number of events after the last checkpoint isn't known, so the next slice with a producer gets a new
-        // checkpoint.
-        events = archive.hasProducers() ? UNKNOWN : 0;
+        keys = 0;
+        Map<Integer, List<StoredRequest>> read = archive.producers();
+        read.forEach((stripe, requests) -> {
+            of(stripe).rememberAll(requests);
+            keys += requests.stream().filter(StoredRequest::isKey).count();
+        });
         slicesSince = 0;
+        if (keys > 0) {
+            // Keys make a checkpoint too large to write one whenever the stream wakes.
+            events = Math.max(
+                    0,
+                    archive.eventsThrough(archive.readableThrough()) - archive.eventsThrough(archive.producersFrom()));
+            slicesSince = events;
+        } else {
+            // The next slice with a producer gets a new checkpoint.
+            events = archive.hasProducers() ? UNKNOWN : 0;
+        }
+        known = true;
+        return read;
     }
 
+    @CanIgnoreReturnValue
     private ProducerHistory of(int stripe) {
         return histories.computeIfAbsent(stripe, s -> ProducerHistory.ofStripe(stripes));
     }
@@ -97,16 +134,23 @@ final class ProducerCheckpoints {
         if (!known && found.isEmpty() && !newFile) {
             return;
         }
-        load();
+        var unused = load();
+
         // The histories are ahead of the archive until the slice is published, and the write may still fail.
         known = false;
         awaitsPublication = true;
-        found.forEach(one -> of(one.stripe).remember(one.request));
+        for (Found one : found) {
+            if (one.request.isKey()) {
+                keys++;
+            } else {
+                of(one.stripe).remember(one.request);
+            }
+        }
         events = Math.min(UNKNOWN, events) + Slice.count(slices);
         slicesSince++;
         changed |= !found.isEmpty();
         if (isDue(newFile, nowMs)) {
-            write();
+            write(found, slices.get(slices.size() - 1).last().ms());
         }
     }
 
@@ -149,13 +193,39 @@ final class ProducerCheckpoints {
                 histories.values().stream().mapToLong(ProducerHistory::size).sum();
         // A checkpoint must be small compared with the events since the last one: 1,000 requests need 8,000 events. If
         // a start would have to read many slices, 1,000 events are enough.
-        return newFile ? requests > 0 : events >= (isFarBack ? 1 : EVENTS_PER_REQUEST) * requests;
+        long newestKeys = Math.min(keys, StoredRequest.NEWEST_KEYS);
+        if (newFile && requests + keys > 0 && events >= newestKeys) {
+            return true;
+        }
+        return changed
+                && !newFile
+                && events
+                        >= (isFarBack
+                                ? requests + newestKeys
+                                : EVENTS_PER_REQUEST * requests + EVENTS_PER_KEY * newestKeys);
     }
 
-    private void write() {
+    /** @param found the requests of the slices that the archive doesn't show yet */
+    private void write(List<Found> found, long lastMs) {
+        Map<Integer, List<StoredRequest>> keysByStripe = new TreeMap<>();
+        BiConsumer<Integer, StoredRequest> collect = (stripe, request) -> {
+            if (request.isKey() && request.storedMs() >= lastMs - StoredRequest.NEWEST_KEYS_MS) {
+                keysByStripe.computeIfAbsent(stripe, first -> new ArrayList<>()).add(request);
+            }
+        };
+        long fresh = found.stream().filter(one -> one.request.isKey()).count();
+        if (keys > fresh && fresh < StoredRequest.NEWEST_KEYS) {
+            archive.producers().forEach((stripe, requests) -> requests.forEach(one -> collect.accept(stripe, one)));
+        }
+        found.forEach(one -> collect.accept(one.stripe, one.request));
+        // The keys are in the order of the archive, so the newest are the last.
+        keysByStripe.replaceAll(
+                (stripe, its) -> its.subList(Math.max(0, its.size() - StoredRequest.NEWEST_KEYS), its.size()));
+        keysByStripe.keySet().forEach(this::of);
         Map<Integer, List<StoredRequest>> all = new TreeMap<>();
-        histories.forEach((stripe, history) -> all.put(stripe, history.all()));
+        histories.keySet().forEach(stripe -> all.put(stripe, withKeys(stripe, keysByStripe)));
         archive.appendProducers(all);
+        keys = keysByStripe.values().stream().mapToLong(List::size).sum();
         events = 0;
         slicesSince = 0;
         changed = false;

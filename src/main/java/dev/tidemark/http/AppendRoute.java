@@ -90,7 +90,8 @@ final class AppendRoute {
                     sender,
                     options,
                     member,
-                    life);
+                    life,
+                    backend.many()::store);
             append(exchange, request, ids);
         });
     }
@@ -125,7 +126,9 @@ final class AppendRoute {
 
     private void respond(Exchange exchange, AppendResult stored, boolean ids, long beganNs) {
         (stored.ack().equals("live") ? metrics.liveAcks : metrics.archivedAcks).add(clock.monotonicNs() - beganNs);
-        if (exchange.request.headers().contains(RequestHeader.PRODUCER_ID)) {
+        if (stored.skipped() != null
+                || exchange.request.headers().contains(RequestHeader.PRODUCER_ID)
+                || exchange.request.headers().contains(RequestHeader.IDEMPOTENCY_KEY)) {
             ManyRoute.announceParts(exchange);
         }
         int status = stored.duplicate() ? 200 : 201;
@@ -140,12 +143,23 @@ final class AppendRoute {
         byte[] cursor = result.cursor().bytes();
         json.ascii("{\"stream\":").string(result.stream().value());
         json.ascii(",\"count\":").number(result.count());
-        json.ascii(",\"first\":\"").id(ids.get(0));
-        json.ascii("\",\"last\":\"").id(ids.get(ids.size() - 1));
+        json.ascii(",\"first\":\"").id(result.first());
+        json.ascii("\",\"last\":\"").id(result.last());
         json.ascii("\",\"cursor\":\"").raw(cursor, 0, cursor.length);
         json.ascii("\",\"duplicate\":").bool(result.duplicate());
         json.ascii(",\"ack\":").string(result.ack()).finished(result.finished());
-        if (withIds && ids.size() == result.count()) {
+        List<Integer> skipped = result.skipped();
+        if (skipped != null) {
+            json.ascii(",\"duplicates\":").number(skipped.size());
+        }
+        if (withIds && skipped != null) {
+            json.ascii(",\"skipped\":[");
+            for (int i = 0; i < skipped.size(); i++) {
+                json.ascii(i == 0 ? "" : ",").number(skipped.get(i));
+            }
+            json.ascii("]");
+        }
+        if (withIds && (skipped != null || ids.size() == result.count())) {
             String separator = ",\"ids\":[\"";
             for (EventId id : ids) {
                 json.ascii(separator).id(id);

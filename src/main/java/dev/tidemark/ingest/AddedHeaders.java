@@ -43,8 +43,8 @@ final class AddedHeaders {
                     throw kept == null ? BodyParser.onLine(e, sent.line()) : e.with("parameter", "headers");
                 }
             }
-            NewEvent event =
-                    new NewEvent(sent.payload(), type, sent.time(), sent.importId(), sent.line(), sent.rescueLate());
+            NewEvent event = new NewEvent(
+                    sent.payload(), type, sent.time(), sent.importId(), sent.line(), sent.rescueLate(), sent.key());
             bytes += event.bytes();
             parser.checkSize(event.bytes(), event.line());
             parser.checkTotal(bytes);

@@ -2,7 +2,9 @@ package dev.tidemark.ingest;
 
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.id.StreamName;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param options how the body becomes events
  * @param life how the stream ends
  * @param member the member of a spread stream that takes the events; {@link #WHOLE} for other streams
+ * @param anywhere stores events on whichever nodes have their members; see {@link ManyAppends#store}
  */
 public record AppendRequest(
         StreamName name,
@@ -40,6 +43,7 @@ public record AppendRequest(
         Sender sender,
         BodyOptions options,
         int member,
-        LifeOptions life) {
+        LifeOptions life,
+        Function<Part, Future<AppendResult>> anywhere) {
     public static final int WHOLE = -1;
 }

@@ -2,6 +2,7 @@ package dev.tidemark.ingest;
 
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.EventKey;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
@@ -113,6 +114,11 @@ public final class ManyAppends {
                 .onFailure(refused -> share.release());
     }
 
+    /** Stores one part, and completes on the caller's context. */
+    public Future<AppendResult> store(Part part) {
+        return callers.here(store.apply(part));
+    }
+
     private Function<Part, Future<AppendResult>> storeFor(Function<StreamName, Sender> senders) {
         return part -> senders.apply(part.stream()).loggingFinish(part.events(), part.connection(), store.apply(part));
     }
@@ -150,8 +156,8 @@ public final class ManyAppends {
         throw producer.isIdempotencyKey()
                 ? Problem.badParameter(
                         ProducerHeaders.KEY,
-                        "header " + ProducerHeaders.KEY
-                                + " isn't allowed here, because each stream would keep every key" + advice)
+                        "header " + ProducerHeaders.KEY + " isn't allowed here; give each envelope its " + EventKey.NAME
+                                + ", or" + advice.substring(1))
                 : Problem.badParameter(
                         ProducerHeaders.SEQ,
                         "header " + ProducerHeaders.SEQ + " is " + producer.seq()
@@ -175,8 +181,9 @@ public final class ManyAppends {
             } catch (Problem refusal) {
                 throw BodyParser.onLine(refusal, events.get(events.size() - 1).line());
             }
+            ProducerRequest ofKeys = sender.requestOfKeys(events, producer, request.connection());
             ProducerRequest once = producer == null || hashes == null
-                    ? null
+                    ? ofKeys
                     : sender.request(producer, hashes.of(events), request.connection());
             events = AddedHeaders.toPart(events, sender, parser);
             eventBytes += NewEvent.bytes(events);
@@ -188,7 +195,8 @@ public final class ManyAppends {
                     once,
                     request.connection(),
                     lifetimes,
-                    sender.onlyAppends()));
+                    sender.onlyAppends(),
+                    /* archived= */ false));
             bytes += heapBytes(events);
         }
         request.share().need(bytes);
@@ -199,9 +207,18 @@ public final class ManyAppends {
     static long heapBytes(List<NewEvent> events) {
         long bytes = PART_OVERHEAD_BYTES;
         for (NewEvent event : events) {
-            bytes += event.bytes() + StreamWriter.EVENT_OVERHEAD_BYTES;
+            bytes += heapBytes(event);
         }
         return bytes;
+    }
+
+    static long heapBytes(NewEvent event) {
+        EventKey key = event.key();
+        return event.bytes()
+                + StreamWriter.EVENT_OVERHEAD_BYTES
+                + (key == null
+                        ? 0
+                        : StreamWriter.EVENT_OVERHEAD_BYTES + key.text().length());
     }
 
     private Future<List<PartOutcome>> begin(

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param connection see {@link AppendRequest#connection}
  * @param lifetimes for the stream, if the part creates it
  * @param onlyAppends true if the part must not create the stream; see {@link Sender#onlyAppends}
+ * @param archived see {@link AppendRequest#archived}
  */
 public record Part(
         StreamName stream,
@@ -26,11 +27,20 @@ public record Part(
         @Nullable ProducerRequest once,
         String connection,
         Map<Setting, Object> lifetimes,
-        boolean onlyAppends) {
+        boolean onlyAppends,
+        boolean archived) {
+
+    /** True if some events have keys of their own. */
+    public boolean hasEventKeys() {
+        return once != null && once.producer().isEventKeys();
+    }
 
     /** The same part for the member of a spread stream that takes the events of this producer, or else of this connection. */
     public Part forMemberAmong(int members) {
-        int chosen = StreamWriter.stripeOf(once == null ? null : once.producer(), connection, members);
-        return new Part(stream, chosen, events, once, connection, lifetimes, onlyAppends);
+        return forMember(StreamWriter.stripeOf(once == null ? null : once.producer(), connection, members), events);
+    }
+
+    Part forMember(int chosen, List<NewEvent> its) {
+        return new Part(stream, chosen, its, once, connection, lifetimes, onlyAppends, archived);
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.ingest;
 
+import dev.tidemark.event.EventKey;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.id.Problem;
 import java.util.List;
@@ -25,8 +26,6 @@ public record ProducerHeaders(
     public static final String KEY = "Idempotency-Key";
     public static final ProducerHeaders NONE = new ProducerHeaders(null, null, null, null);
 
-    /** Greatest length of a producer id and of an idempotency key. */
-    static final int TEXT_LENGTH_MAX = 255;
     /** Greatest epoch and seq: 2^53 - 1, so that every JSON reader can hold them. */
     static final long NUMBER_MAX = (1L << 53) - 1;
 
@@ -72,26 +71,26 @@ public record ProducerHeaders(
                         + " come together");
     }
 
-    private static boolean isWithin(char first, char last, int lengthMax, String value) {
-        boolean within = !value.isEmpty() && value.length() <= lengthMax;
-        for (int i = 0; within && i < value.length(); i++) {
-            within = value.charAt(i) >= first && value.charAt(i) <= last;
+    private static boolean isNumber(String value) {
+        boolean isNumber = !value.isEmpty() && value.length() <= DIGITS_MAX;
+        for (int i = 0; isNumber && i < value.length(); i++) {
+            isNumber = value.charAt(i) >= '0' && value.charAt(i) <= '9';
         }
-        return within;
+        return isNumber;
     }
 
     private static String text(String header, String value) {
-        if (!isWithin(' ', '~', TEXT_LENGTH_MAX, value)) {
+        if (!EventKey.isValid(value)) {
             throw Problem.badParameter(
                     header,
-                    "header " + header + " is '" + Problem.quote(value) + "'; allowed are 1 to " + TEXT_LENGTH_MAX
+                    "header " + header + " is '" + Problem.quote(value) + "'; allowed are 1 to " + EventKey.LENGTH_MAX
                             + " printable ASCII characters");
         }
         return value;
     }
 
     private static long number(String header, String value) {
-        long number = isWithin('0', '9', DIGITS_MAX, value) ? Long.parseLong(value) : -1;
+        long number = isNumber(value) ? Long.parseLong(value) : -1;
         if (number < 0 || number > NUMBER_MAX) {
             throw Problem.badParameter(
                     header,

@@ -1,6 +1,7 @@
 package dev.tidemark.ingest;
 
 import dev.tidemark.event.BodyHash;
+import dev.tidemark.event.EventKey;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
@@ -8,6 +9,7 @@ import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.ingest.body.BodyParser;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -25,13 +27,38 @@ import org.slf4j.LoggerFactory;
 public record Sender(@Nullable String name, boolean onlyAppends) {
     public static final Sender UNNAMED = new Sender(null, false);
 
+    private static final BodyHash NO_BODY = new BodyHash(0, 0);
     private static final Logger LOG = LoggerFactory.getLogger(Sender.class);
 
     /** This client's request with a producer or key, under the name by which the stream remembers it. */
     ProducerRequest request(Producer sent, BodyHash body, String connection) {
         return onlyAppends
                 ? new ProducerRequest(sent.ownedBy(String.valueOf(name)), body, connection)
-                : new ProducerRequest(sent, body, connection, null, name == null ? null : sent.ownedBy(name));
+                : new ProducerRequest(sent, body, null, connection, null, name == null ? null : sent.ownedBy(name));
+    }
+
+    /**
+     * This client's request if some of its events have keys; otherwise null.
+     *
+     * @param other the producer or key that the request has besides
+     * @throws Problem if it has both
+     */
+    @Nullable
+    ProducerRequest requestOfKeys(List<NewEvent> events, @Nullable Producer other, String connection) {
+        NewEvent keyed = NewEvent.firstKeyed(events);
+        if (keyed != null && other != null) {
+            throw refusalBesideKeys(other.isIdempotencyKey() ? ProducerHeaders.KEY : ProducerHeaders.ID, keyed);
+        }
+        return keyed == null ? null : request(Producer.EVENT_KEYS, NO_BODY, connection);
+    }
+
+    static Problem refusalBesideKeys(String header, NewEvent keyed) {
+        return BodyParser.onLine(
+                Problem.badParameter(
+                        header,
+                        "an envelope with " + EventKey.NAME + " doesn't go with the header " + header
+                                + "; leave out one of them"),
+                keyed.line());
     }
 
     /** Refuses an append that would do more than this client may. */

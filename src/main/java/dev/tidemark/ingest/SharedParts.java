@@ -4,6 +4,7 @@ import dev.tidemark.event.Headers;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
+import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.body.BodyAdvice;
@@ -91,6 +92,7 @@ final class SharedParts {
         }
         sender.check(events, request.lifetimes());
         events = AddedHeaders.toPart(events, sender, parser);
+        ProducerRequest ofKeys = sender.requestOfKeys(events, producer, request.connection());
         Part part = new Part(
                 stream,
                 AppendRequest.WHOLE,
@@ -98,11 +100,12 @@ final class SharedParts {
                         ? events.stream().map(NewEvent::rescuedIfLate).toList()
                         : events,
                 producer == null
-                        ? null
+                        ? ofKeys
                         : sender.request(producer, StreamIngest.hash(format, time, null, body), request.connection()),
                 request.connection(),
                 Map.copyOf(request.lifetimes()),
-                sender.onlyAppends());
+                sender.onlyAppends(),
+                /* archived= */ false);
         String hint = events.size() == 1 ? BodyAdvice.ofOneEvent(format, head.containsKey("content_type"), body) : null;
         return new Entry(framed.stream(), part, null, hint);
     }

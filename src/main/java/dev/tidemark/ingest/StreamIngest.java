@@ -1,9 +1,13 @@
 package dev.tidemark.ingest;
 
 import dev.tidemark.event.BodyHash;
+import dev.tidemark.event.EventKey;
+import dev.tidemark.event.ExpectedEnd;
+import dev.tidemark.event.Finish;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
+import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -30,6 +34,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +112,22 @@ public final class StreamIngest implements Ingest {
 
     private Future<AppendResult> write(StreamWriter.Request parsed, AppendRequest request) {
         Sender sender = request.sender();
+        ProducerRequest once = parsed.once();
+        if (request.member() != AppendRequest.WHOLE
+                && once != null
+                && once.producer().isEventKeys()) {
+            // Each key belongs to one member.
+            return request.anywhere()
+                    .apply(new Part(
+                            parsed.stream(),
+                            AppendRequest.WHOLE,
+                            parsed.events(),
+                            once,
+                            parsed.connection(),
+                            Map.copyOf(parsed.lifetimes()),
+                            sender.onlyAppends(),
+                            parsed.archived()));
+        }
         return sender.loggingFinish(
                 parsed.events(), parsed.connection(), writer.append(parsed, request.share(), sender.onlyAppends()));
     }
@@ -162,15 +183,30 @@ public final class StreamIngest implements Ingest {
                     Problem.Kind.FORBIDDEN,
                     "events with ids of their own are an import, which needs the right 'admin'");
         }
+        ProducerRequest once = sender.requestOfKeys(data, producer, request.connection());
+        ExpectedEnd condition = request.expectedEnd();
+        if (once != null && condition != null) {
+            throw Sender.refusalBesideKeys(
+                    condition.isStart() && condition.generation() == null
+                            ? ExpectedEnd.IF_NONE_MATCH
+                            : ExpectedEnd.IF_MATCH,
+                    Objects.requireNonNull(NewEvent.firstKeyed(data)));
+        }
+        if (producer != null) {
+            once = sender.request(producer, hash(format, time, finish, said), request.connection());
+            boolean isOneEvent =
+                    events.size() == 1 && !Finish.ends(events) && events.get(0).importId() == null;
+            if (producer.isIdempotencyKey() && isOneEvent) {
+                once = once.ofEvent(new EventKey.Hashes().of(data.get(0)));
+            }
+        }
         return new StreamWriter.Request(
                 request.name(),
                 request.member(),
                 request.rescueLate()
                         ? events.stream().map(NewEvent::rescuedIfLate).toList()
                         : events,
-                producer == null
-                        ? null
-                        : sender.request(producer, hash(format, time, finish, said), request.connection()),
+                once,
                 request.expectedEnd(),
                 request.connection(),
                 request.archived(),

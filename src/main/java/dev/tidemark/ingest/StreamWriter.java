@@ -147,7 +147,7 @@ final class StreamWriter {
                 part.once(),
                 null,
                 part.connection(),
-                /* archived= */ false,
+                part.archived(),
                 null,
                 part.lifetimes(),
                 WriterOrder.ANY);
@@ -183,7 +183,10 @@ final class StreamWriter {
         checkMember(stream, request);
         List<NewEvent> events = request.events();
         checkTypes(stream, events);
-        int stripe = stripeOf(once == null ? null : once.producer(), request.connection(), stream.stripes());
+        // One stripe has all keys, so that the events of a batch keep their order.
+        int stripe = once != null && once.producer().isIdempotencyKey()
+                ? Appends.STRIPE_OF_KEYS
+                : stripeOf(once == null ? null : once.producer(), request.connection(), stream.stripes());
         Future<Void> prepared = streams.prepare(stream, events);
         Future<Appends.Appended> stored = prepared == null
                 ? sendToKeeper(stream, stripe, request, once, weight)
@@ -321,7 +324,7 @@ final class StreamWriter {
                     "stream '" + stream.name() + "' is just being created or deleted; nothing was stored");
         }
         ProducerRequest once = request.once();
-        int own = member == null || once == null
+        int own = member == null || once == null || once.producer().isEventKeys()
                 ? request.member()
                 : stripeOf(once.producer(), "", stream.settings().spread());
         if (own != request.member()) {
@@ -333,7 +336,7 @@ final class StreamWriter {
     }
 
     /**
-     * Chooses the stripe for a writer's events: by producer id, else idempotency key, else connection. A writer always
+     * Chooses the stripe or member for a writer's events: by producer id, else idempotency key, else connection. A writer always
      * gets the same one, in every process, because only that stripe remembers the producer.
      *
      * @param connection any text that distinguishes connections
@@ -359,7 +362,7 @@ final class StreamWriter {
         int weight =
                 (int) Math.max(1_000L * events.size() / limits.batchEventsMax(), 1_000 * bytes / limits.bodyBytesMax());
         if (weight > LargeRequestQueue.SMALL_WEIGHT_MAX && share != null) {
-            share.need(bytes + (long) EVENT_OVERHEAD_BYTES * events.size());
+            share.need(events.stream().mapToLong(ManyAppends::heapBytes).sum());
         }
         return Math.min(weight, LargeRequestQueue.WEIGHT_MAX);
     }
@@ -409,7 +412,8 @@ final class StreamWriter {
                 ack,
                 complete,
                 LifetimeHint.after(hint, request.lifetimes(), stream.settings()),
-                Finish.ends(request.events()));
+                Finish.ends(request.events()),
+                appended.skipped());
     }
 
     /**

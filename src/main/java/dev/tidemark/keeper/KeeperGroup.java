@@ -83,11 +83,12 @@ public final class KeeperGroup implements Keepers, Appends, GapImports, FoldCall
     }
 
     /** Starts the keepers of a shard. */
-    public Future<Void> start(ArchivedState archive, Durability durability) {
+    public Future<Void> start(ArchivedState archive, ArchivedKeys keys, Durability durability) {
         keepers = Stream.generate(() -> newKeeper.apply(archive))
                 .limit(count)
                 .map(keeper -> {
                     keeper.loop.durability = durability;
+                    keeper.loop.archivedKeys = keys;
                     keeper.onDisconnect = () -> onDisconnect.run();
                     return new KeeperVerticle(keeper);
                 })

@@ -48,6 +48,9 @@ public final class KeeperLoop {
     /** Set before the loop starts. */
     public Durability durability = Durability.UNKNOWN;
 
+    /** Set before the loop starts. */
+    public ArchivedKeys archivedKeys = (stream, after, to) -> Future.succeededFuture();
+
     public final IdReservation reservation;
     public final MemoryEviction memory;
     public final KeeperCounters counters;

@@ -192,11 +192,12 @@ final class KeyIndex {
                     bytes(old.keys() + old.keys() / 2 + more, scan));
             capacity = (int) ((granted - bytes(0, scan)) / KeyTable.ENTRY_BYTES);
         }
-        return owner.workers.call(() -> old.copy(capacity, end)).onSuccess(copy -> {
+        return owner.workers.call(() -> old.copy(capacity, end)).map(copy -> {
             synchronized (owner) {
                 table = isDropped ? table : copy;
                 earliestEnd = end;
             }
+            return copy;
         });
     }
 

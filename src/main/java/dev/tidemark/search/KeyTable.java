@@ -1,5 +1,6 @@
 package dev.tidemark.search;
 
+import dev.tidemark.event.filter.Key;
 import dev.tidemark.event.id.Position;
 import java.util.Arrays;
 
@@ -88,17 +89,12 @@ final class KeyTable {
     }
 
     private int slotOf(long high, long low) {
-        int slot = (int) (((mix(mix(high ^ salt) + low) >>> 32) * slots.length) >>> 32);
+        int slot = (int) ((Integer.toUnsignedLong(Key.hash(high, low, salt)) * slots.length) >>> 32);
         while (slots[slot] != NONE
                 && (entries[WORDS * slots[slot] + 1] != low || entries[WORDS * slots[slot]] != high)) {
             slot = slot + 1 == slots.length ? 0 : slot + 1;
         }
         return slot;
-    }
-
-    private static long mix(long bits) {
-        long mixed = (bits ^ (bits >>> 32)) * 0x9e3779b97f4a7c15L;
-        return (mixed ^ (mixed >>> 29)) * 0xbf58476d1ce4e5b9L;
     }
 
     private int entryAt(int index) {

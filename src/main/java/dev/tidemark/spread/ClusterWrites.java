@@ -2,8 +2,10 @@ package dev.tidemark.spread;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.KeyedSpreading;
 import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.Writes;
@@ -12,6 +14,7 @@ import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Passes writes to the shard of their stream, or of a spread stream's member, wherever that is. Any event loop. */
 public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes {
@@ -48,15 +51,22 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
         return route(whole.stream(), new Append<>() {
             @Override
             public Future<AppendResult> toWhole() {
-                return at(whole.stream(), 0).storePart(null, whole);
+                return storePart(at(whole.stream(), 0), null, whole);
             }
 
             @Override
             public Future<AppendResult> toMember(Spread spread) {
-                Part part = whole.forMemberAmong(spread.members());
-                return inMember(spread, part.member(), owner -> owner.storePart(spread.id(), part));
+                Function<Part, Future<AppendResult>> store =
+                        part -> inMember(spread, part.member(), owner -> storePart(owner, spread.id(), part));
+                return whole.hasEventKeys()
+                        ? KeyedSpreading.store(whole, spread.members(), store)
+                        : store.apply(whole.forMemberAmong(spread.members()));
             }
         });
+    }
+
+    private static Future<AppendResult> storePart(WriteCalls owner, @Nullable StreamId spread, Part part) {
+        return part.hasEventKeys() ? owner.storeKeyedPart(spread, part) : owner.storePart(spread, part);
     }
 
     /**

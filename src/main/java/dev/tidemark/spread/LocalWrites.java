@@ -44,6 +44,11 @@ public record LocalWrites(Streams streams, Writes writes) implements WriteCalls 
     }
 
     @Override
+    public Future<AppendResult> storeKeyedPart(@Nullable StreamId spread, Part part) {
+        return storePart(spread, part);
+    }
+
+    @Override
     public Future<AppendResult> storePartWithHeaders(@Nullable StreamId spread, Part part) {
         return storePart(spread, part);
     }

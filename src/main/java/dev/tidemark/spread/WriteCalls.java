@@ -32,7 +32,11 @@ public interface WriteCalls {
     @RunsOnce
     Future<AppendResult> storePart(@Nullable StreamId spread, Part part);
 
-    // A node of 0.7.0 also sends these four, which do the same as the two above.
+    /** Like {@link #storePart}, for events with keys. The call has its own name, so that a node that would ignore the keys refuses it. */
+    @RunsOnce
+    Future<AppendResult> storeKeyedPart(@Nullable StreamId spread, Part part);
+
+    // A node of 0.7.0 also sends these four, which do the same as the first two.
 
     @RunsOnce
     Future<List<Position>> store(ReadyEvents events);

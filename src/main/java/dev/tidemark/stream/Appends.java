@@ -11,6 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes appends to the keeper that owns the stripe. Any thread; futures complete on the caller's context. */
 public interface Appends {
+
+    /** The stripe that takes all appends with idempotency keys. */
+    int STRIPE_OF_KEYS = 0;
+
     /**
      * Mints ids and appends the events, all or nothing; completes when Redis has acknowledged them. Requests of one caller to one
      * stripe are stored in the order of the calls.
@@ -45,12 +49,35 @@ public interface Appends {
      * The response to a stored request.
      *
      * @param ids ids of all events, in their order; only the first and the last for a duplicate with scattered ids
-     * @param count number of events
+     * @param count number of events, without the skipped ones
      * @param highest highest id
      * @param lastEntry entry id of the last event; for a duplicate, a position at or below that
      * @param duplicate true if this repeats the response to an earlier request
+     * @param skipped the rising indexes of the events whose keys were known; null if no event has a key
      */
-    record Appended(List<Position> ids, int count, Position highest, Position lastEntry, boolean duplicate) {
+    record Appended(
+            List<Position> ids,
+            int count,
+            Position highest,
+            Position lastEntry,
+            boolean duplicate,
+            @Nullable List<Integer> skipped) {
+        public Appended(List<Position> ids, int count, Position highest, Position lastEntry, boolean duplicate) {
+            this(ids, count, highest, lastEntry, duplicate, null);
+        }
+
+        /** @param lastEntry null if all events were skipped */
+        public static Appended skipping(List<Position> ids, List<Integer> skipped, @Nullable Position lastEntry) {
+            Position highest = highest(ids);
+            return new Appended(
+                    ids,
+                    ids.size() - skipped.size(),
+                    highest,
+                    lastEntry == null ? highest : lastEntry,
+                    lastEntry == null,
+                    skipped);
+        }
+
         public Appended(List<Position> ids, Position lastEntry) {
             this(ids, ids.size(), highest(ids), lastEntry, false);
         }

@@ -559,6 +559,25 @@ public final class MemoryArchive implements BareAppender {
     }
 
     @Override
+    public synchronized Position producersFrom() {
+        Position last = Position.ZERO;
+        Position from = Position.ZERO;
+        for (Item item : items.subList(0, published)) {
+            last = item.event == null ? last : item.event.id();
+            boolean isFirst = from.equals(Position.ZERO) && item.event != null && StoredRequest.of(item.event) != null;
+            from = item.producers != null || isFirst ? last : from;
+        }
+        return from;
+    }
+
+    @Override
+    public synchronized long eventsThrough(Position event) {
+        return items.subList(0, published).stream()
+                .filter(item -> item.event != null && !item.event.id().isAfter(event))
+                .count();
+    }
+
+    @Override
     public synchronized boolean hasProducers() {
         return !producers().isEmpty();
     }

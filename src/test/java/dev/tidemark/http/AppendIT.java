@@ -456,7 +456,9 @@ class AppendIT {
                 "live",
                 true,
                 null,
-                false));
+                false,
+                null));
+        ;
         var answer = EdgeFixture.json(edge.raw(
                 "POST /v1/streams/s/events?ids=true HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n1"));
         assertEquals(3, answer.getInteger("count"));

@@ -73,7 +73,8 @@ final class FakeIngest implements Ingest {
         for (int i = stream.count() - count; i < stream.count(); i++) {
             ids.add(EventId.of(FakeStream.position(i)));
         }
-        return new AppendResult(stream.id.name(), ids, ids.size(), stream.end(), duplicate, ack, complete, null, false);
+        return new AppendResult(
+                stream.id.name(), ids, ids.size(), stream.end(), duplicate, ack, complete, null, false, null);
     }
 
     @Override

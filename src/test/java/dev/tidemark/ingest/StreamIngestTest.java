@@ -122,7 +122,8 @@ class StreamIngestTest {
                 sender,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,
-                LifeOptions.NONE);
+                LifeOptions.NONE,
+                part -> Future.failedFuture("no stream is spread"));
     }
 
     private static AppendRequest request(String type, String body) {
@@ -313,7 +314,8 @@ class StreamIngestTest {
                 Sender.UNNAMED,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,
-                LifeOptions.NONE));
+                LifeOptions.NONE,
+                part -> Future.failedFuture("no stream is spread")));
         return Objects.requireNonNull(keeper.lastRequest).body();
     }
 
@@ -334,7 +336,8 @@ class StreamIngestTest {
                 Sender.UNNAMED,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,
-                LifeOptions.NONE);
+                LifeOptions.NONE,
+                part -> Future.failedFuture("no stream is spread"));
     }
 
     @Test

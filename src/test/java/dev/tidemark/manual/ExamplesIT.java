@@ -56,7 +56,7 @@ class ExamplesIT {
     void anUnknownExampleIsRefused() throws IOException {
         String printed = example.shell.run("docs/examples/run restart");
 
-        assertTrue(printed.contains("name one example: chart, dashboard, chat or shop\nexit code 2"), printed);
+        assertTrue(printed.contains("name one example: chart, dashboard, chat, shop or outbox\nexit code 2"), printed);
     }
 
     @Test

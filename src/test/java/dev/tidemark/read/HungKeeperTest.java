@@ -126,7 +126,7 @@ class HungKeeperTest {
                 Integer.MAX_VALUE,
                 clock,
                 callers);
-        done(keepers.start(nothing, Durability.UNKNOWN));
+        done(keepers.start(nothing, (stream, after, to) -> Future.succeededFuture(), Durability.UNKNOWN));
         stream = done(directory.put(new StreamName("four"), Map.of(Setting.STRIPES, 4L))).stream();
         reads = reads(clock, TimeUnit.SECONDS.toMillis(Waiting.DEADLINE_S));
         hastyReads = reads(clock, TIMEOUT_MS);

@@ -26,7 +26,7 @@ final class History {
         final long number;
         final byte[] payload;
         /** The events of its request. */
-        final List<Sent> batch;
+        List<Sent> batch;
         /** Null until the event is acknowledged or read. */
         Position id;
 

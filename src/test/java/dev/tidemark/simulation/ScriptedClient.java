@@ -154,24 +154,27 @@ class ScriptedClient {
 
     Function<Backend, Future<AppendResult>> appending(
             String stream, String type, String body, ProducerHeaders producer, int member, ExpectedEnd expected) {
-        AppendRequest append = new AppendRequest(
-                new StreamName(stream),
-                type,
-                null,
-                eventTimeMs == 0 ? null : Instant.ofEpochMilli(eventTimeMs).toString(),
-                Buffer.buffer(body),
-                new BodyMemory(1 << 30, world.time).share(() -> {}),
-                true,
-                producer,
-                expected,
-                connection,
-                false,
-                true,
-                Sender.UNNAMED,
-                BodyOptions.NONE,
-                member,
-                new LifeOptions(null, Map.of()));
-        return backend -> backend.ingest().append(append);
+        return backend -> backend.ingest()
+                .append(new AppendRequest(
+                        new StreamName(stream),
+                        type,
+                        null,
+                        eventTimeMs == 0
+                                ? null
+                                : Instant.ofEpochMilli(eventTimeMs).toString(),
+                        Buffer.buffer(body),
+                        new BodyMemory(1 << 30, world.time).share(() -> {}),
+                        true,
+                        producer,
+                        expected,
+                        connection,
+                        false,
+                        true,
+                        Sender.UNNAMED,
+                        BodyOptions.NONE,
+                        member,
+                        new LifeOptions(null, Map.of()),
+                        backend.many()::store));
     }
 
     /** Null if there is no such stream. Doesn't count as a use. */

@@ -90,6 +90,7 @@ class ShardSimulationTest {
                 "steps with a folder and a row",
                 "duplicates",
                 "duplicate parts",
+                "batches with known and new keys",
                 "shared requests",
                 "stale sequences",
                 "renewals",

@@ -1,6 +1,7 @@
 package dev.tidemark.simulation;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The clients that create, change, fill and delete streams. */
@@ -61,12 +63,19 @@ final class Writers {
         long losses;
         boolean isAcknowledged;
 
-        boolean hasHeaders() {
-            return events.stream().anyMatch(event -> event.headers != null);
+        /** True if each event has an idempotency key. */
+        boolean hasEventKeys;
+
+        boolean isOnce() {
+            return hasEventKeys || !producer.equals(ProducerHeaders.NONE);
+        }
+
+        boolean inEnvelopes() {
+            return hasEventKeys || events.stream().anyMatch(event -> event.headers != null);
         }
 
         String type() {
-            return hasHeaders() ? ENVELOPES : "application/x-ndjson";
+            return inEnvelopes() ? ENVELOPES : "application/x-ndjson";
         }
     }
 
@@ -181,9 +190,15 @@ final class Writers {
         Request last = repeatable.get(stream.kind);
         boolean isRemembered = last != null && isRemembered(last, stream);
         if (isRemembered && (!last.isAcknowledged || world.oneIn(5))) {
-            return last;
+            return last.hasEventKeys && last.events.size() < 12 && stream.kind != StreamKind.QUIET ? grown(last) : last;
         }
         Request request = newRequest(stream, stream.kind == StreamKind.QUIET ? 1 : 1 + world.random.nextInt(4));
+        if (numbers % 5 == 0) {
+            giveKeys(request);
+            repeatable.put(stream.kind, request);
+            withKeys.add(request);
+            return request;
+        }
         if (world.oneIn(2)) {
             request.producer = isRemembered && last.producer.id() != null
                     ? new ProducerHeaders(
@@ -205,6 +220,29 @@ final class Writers {
         return request;
     }
 
+    private void giveKeys(Request request) {
+        world.count("events with keys");
+        request.hasEventKeys = true;
+        request.eventTime = null;
+        request.finish = null;
+        if (request.stream.kind.members() > 1) {
+            // The members store independently.
+            request.events.forEach(event -> event.batch = List.of(event));
+        }
+    }
+
+    /** The batch of a relay that doesn't know whether its last one is stored. */
+    private Request grown(Request last) {
+        world.count("batches that have grown");
+        Request request = newRequest(last.stream, 1 + world.random.nextInt(2));
+        giveKeys(request);
+        request.events.forEach(event -> event.batch = List.copyOf(event.batch));
+        request.events.addAll(0, last.events);
+        request.sentMs = last.sentMs;
+        repeatable.put(last.stream.kind, request);
+        return request;
+    }
+
     /** Makes the request one of a client that has only the right to append. It takes the key of an earlier request, which mustn't make it a retry. */
     private void onlyAppend(Request request) {
         world.count("appends without the right to write");
@@ -212,7 +250,7 @@ final class Writers {
         request.finish = null;
         if (request.producer.key() != null) {
             request.producer = withKeys.stream()
-                    .filter(other -> other.stream.equals(request.stream))
+                    .filter(other -> other.stream.equals(request.stream) && !other.hasEventKeys)
                     .findFirst()
                     .orElseThrow()
                     .producer;
@@ -316,7 +354,10 @@ final class Writers {
                 .map(stream -> newRequest(stream, stream.kind == StreamKind.QUIET ? 1 : 1 + world.random.nextInt(3)))
                 .toList();
         parts.forEach(part -> part.producer = producer);
-        lastParts = producer.equals(ProducerHeaders.NONE) ? List.of() : parts;
+        if (producer.equals(ProducerHeaders.NONE) && numbers % 2 == 0) {
+            parts.forEach(this::giveKeys);
+        }
+        lastParts = parts.stream().filter(Request::isOnce).toList();
         if (!parts.isEmpty()) {
             sendMany(parts, false);
         }
@@ -358,16 +399,17 @@ final class Writers {
     private static Buffer lines(Request request) {
         Buffer lines = Buffer.buffer();
         String head = request.eventTime == null ? "{" : "{\"time\":\"" + request.eventTime + "\",";
-        boolean inEnvelopes = request.hasHeaders();
+        boolean inEnvelopes = request.inEnvelopes();
         request.events.forEach(
-                event -> lines.appendBuffer(inEnvelopes ? envelope(head, event) : Buffer.buffer(event.payload))
+                event -> lines.appendBuffer(inEnvelopes ? envelope(head, request, event) : Buffer.buffer(event.payload))
                         .appendString("\n"));
         return lines;
     }
 
-    private static Buffer envelope(String head, History.Sent event) {
+    private static Buffer envelope(String head, Request request, History.Sent event) {
+        String key = request.hasEventKeys ? "\"idempotency_key\":\"e" + event.number + "\"," : "";
         String headers = event.headers == null ? "" : "\"headers\":" + event.headers + ",";
-        return Buffer.buffer(head + headers + "\"data\":")
+        return Buffer.buffer(head + key + headers + "\"data\":")
                 .appendBytes(event.payload)
                 .appendString("}");
     }
@@ -425,7 +467,7 @@ final class Writers {
                 String head = "{\"stream\":\"" + part.stream.kind.stream + "\","
                         + (part.eventTime == null ? "" : "\"time\":\"" + part.eventTime + "\",");
                 if (i < part.events.size()) {
-                    body.appendBuffer(envelope(head, part.events.get(i))).appendString("\n");
+                    body.appendBuffer(envelope(head, part, part.events.get(i))).appendString("\n");
                 } else if (i == longest && part.finish != null) {
                     body.appendString(head + "\"finish\":\"" + part.finish + "\"}\n");
                 }
@@ -436,8 +478,7 @@ final class Writers {
 
     private void attempt(Request request) {
         request.attemptMs = world.time.elapsedMs();
-        request.events.forEach(
-                event -> event.attemptsUnderWay += request.producer.equals(ProducerHeaders.NONE) ? 0 : 1);
+        request.events.forEach(event -> event.attemptsUnderWay += request.isOnce() ? 1 : 0);
     }
 
     private Request newRequest(History stream, int events) {
@@ -482,32 +523,34 @@ final class Writers {
         StreamKind kind = request.stream.kind;
         String connection = "client#" + world.random.nextInt(9);
         int member = request.member >= 0 ? request.member : request.producer.memberAmong(kind.members(), connection);
-        AppendRequest append = new AppendRequest(
+        boolean archived = mayAwaitArchive && !request.stream.kind.hasWindow() && world.oneIn(8);
+        Function<Backend, AppendRequest> append = backend -> new AppendRequest(
                 request.stream.kind.stream,
                 request.type(),
                 null,
-                request.hasHeaders() ? null : request.eventTime,
+                request.inEnvelopes() ? null : request.eventTime,
                 body,
                 bodies.share(() -> {}),
                 true,
                 request.producer,
                 null,
                 connection,
-                mayAwaitArchive && !request.stream.kind.hasWindow() && world.oneIn(8),
+                archived,
                 false,
                 request.sender,
                 BodyOptions.NONE,
                 kind.members() > 1 ? member : AppendRequest.WHOLE,
-                new LifeOptions(request.finish, Map.of()));
+                new LifeOptions(request.finish, Map.of()),
+                backend.many()::store);
         String what = "append " + request.events.get(0).number + " to " + request.stream.id
-                + (append.archived() ? ", archived" : "")
-                + (request.producer.equals(ProducerHeaders.NONE) ? "" : ", once");
+                + (archived ? ", archived" : "")
+                + (request.isOnce() ? ", once" : "");
         return site.send(
                         site.shardOf(kind.stream, member),
                         what,
                         backend -> (kind.members() > 1 ? backend.of(kind.stream, member) : backend)
                                 .ingest()
-                                .append(append))
+                                .append(append.apply(backend)))
                 .onComplete(done -> request.events.forEach(event -> event.attemptsUnderWay--))
                 .onSuccess(result -> acknowledged(request, result))
                 .onFailure(failure -> {
@@ -522,6 +565,9 @@ final class Writers {
         world.trace("< append " + request.events.get(0).number + ": " + ids + " " + result.ack());
         world.count(result.duplicate() ? "duplicates" : "appends");
         request.isAcknowledged = true;
+        if (result.skipped() != null && !result.skipped().isEmpty() && !result.duplicate()) {
+            world.count("batches with known and new keys");
+        }
         request.stream.hasPassedRefusal |= request.attemptMs <= request.stream.refusedMs;
         History stream = Objects.requireNonNullElseGet(
                 model.of(result.cursor().generation()),
@@ -563,7 +609,7 @@ final class Writers {
                 "%s has forgotten a producer: %s",
                 stream.id,
                 problem.detail());
-        if (request.producer.equals(ProducerHeaders.NONE)
+        if (!request.isOnce()
                 && Problem.Stored.NO.text().equals(problem.fields().get("stored"))) {
             for (History.Sent event : request.events) {
                 world.check(event.id == null, "%s has the refused event %d", stream.id, event.number);

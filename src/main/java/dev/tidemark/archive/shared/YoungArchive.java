@@ -337,6 +337,11 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
+    public Position producersFrom() {
+        return dispatch(ArchiveAppender::producersFrom, now -> now.summary.end().producersFrom());
+    }
+
+    @Override
     public boolean hasProducers() {
         return dispatch(ArchiveAppender::hasProducers, now -> now.summary.hasProducers());
     }

@@ -492,6 +492,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
+    public Position producersFrom() {
+        open();
+        return view.end().producers.from();
+    }
+
+    @Override
     public boolean hasProducers() {
         open();
         return !view.end().producers.through().equals(Position.ZERO);

@@ -99,9 +99,15 @@ public final class AppendCommand extends StreamCommand {
     @Option(
             names = "--idempotency-key",
             paramLabel = "KEY",
-            description =
-                    "Send the input as one append, unless the stream has stored one with this key within 15 minutes.")
+            description = "Send the input as one append, unless the stream knows this key.")
     private @Nullable String key;
+
+    @Option(
+            names = LineKeys.OPTION,
+            paramLabel = "PATH",
+            description =
+                    "Take each line's idempotency key from this field, such as @.id. A line whose key the stream knows is skipped.")
+    private @Nullable String keyField;
 
     @Mixin
     private EndOptions end = new EndOptions();
@@ -137,6 +143,9 @@ public final class AppendCommand extends StreamCommand {
         run.expect(conditions.first());
         if (key != null) {
             run.sendAsOne(key);
+        }
+        if (keyField != null) {
+            run.takeKeysFrom(LineKeys.at(keyField));
         }
         run.finishWith(end.reason(file != null));
         InputFile input = new InputFile(file(), terminal);
@@ -198,6 +207,11 @@ public final class AppendCommand extends StreamCommand {
         if (key != null && (followed != null || key.isBlank() || !key.matches("[ -~]{1,255}"))) {
             throw CommandFailure.usage(
                     "--idempotency-key takes 1 to 255 printable ASCII characters, and excludes --follow-file");
+        }
+        if (keyField != null
+                && (whole || text || envelopes || followed != null || key != null || conditions.hasFirst())) {
+            throw CommandFailure.usage(
+                    "--key-field excludes --whole, --text, --envelopes, --follow-file, --idempotency-key, --if-match and --if-empty");
         }
         if (state != null && followed == null) {
             throw CommandFailure.usage("--state needs --follow-file");

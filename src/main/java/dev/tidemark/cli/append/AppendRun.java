@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -84,6 +85,9 @@ public final class AppendRun {
     /** The idempotency key of the one request that has all lines; null if the lines go in batches. */
     private @Nullable String key;
 
+    /** Null if no line has a key of its own. */
+    private @Nullable LineKeys keys;
+
     private final Terminal terminal;
     private final LineRules rules;
     private final byte[] headers;
@@ -142,6 +146,7 @@ public final class AppendRun {
         this.rules = rules;
         this.headers = rules.headers().getBytes(StandardCharsets.UTF_8);
         this.retry = retry;
+        keys = rules.type().equals(Batch.ENVELOPES) ? LineKeys.ofEnvelopes() : null;
     }
 
     private static Producer newProducer(TidemarkClient client, String stream) {
@@ -169,6 +174,11 @@ public final class AppendRun {
         key = idempotencyKey;
         batchLinesMax = KEYED_LINES_MAX;
         batchBytesMax = KEYED_BYTES_MAX;
+    }
+
+    /** Gives each line its own idempotency key. */
+    void takeKeysFrom(LineKeys field) {
+        keys = field;
     }
 
     LineRules rules() {
@@ -322,8 +332,23 @@ public final class AppendRun {
         advice.see(bytes);
         Batch.Line line = new Batch.Line(
                 number, isEnvelope ? ExportNotes.withoutRedisId(bytes) : bytes, rules.allText(), headers);
-        Batch.Line good = rules.isBad(bytes) ? asText(line) : line;
+        Batch.Line keyed = keys == null || key != null ? line : keys.of(line);
+        if (keyed == null && keys != null && rules.badLines() == BadLines.fail) {
+            sendLines();
+            throw ended(CommandFailure.refused(keys.refusal(number)));
+        }
+        if (keyed == null) {
+            if (done.skipped() == 0 && rules.badLines() != BadLines.skip) {
+                terminal.note(Objects.requireNonNull(keys).refusal(number) + "; such lines are left out");
+            }
+            done = done.plusSkipped();
+            return;
+        }
+        Batch.Line good = rules.isBad(bytes) ? asText(keyed) : keyed;
         if (good != null) {
+            if (!lines.isEmpty() && lines.get(0).hasKey() != good.hasKey()) {
+                sendLines();
+            }
             if (lines.size() >= batchLinesMax || lineBytes + good.size() > batchBytesMax) {
                 if (key != null) {
                     throw ended(CommandFailure.refused("--idempotency-key sends one request, of at most "
@@ -591,7 +616,7 @@ public final class AppendRun {
         slowTriesLeft = slowTries;
         for (boolean isFirst = true; ; isFirst = false) {
             try {
-                stored(batch, !isFirst && producer.inDoubt() ? producer.resend() : append(type, body));
+                stored(batch, !isFirst && producer.inDoubt() ? producer.resend() : append(type, body, batch.hasKeys()));
                 lineSize.carried(batch.size(), System.nanoTime() - begunNs);
                 return;
             } catch (TidemarkException e) {
@@ -605,7 +630,7 @@ public final class AppendRun {
                 if (passesLoss(e) || waitsForClock(e)) {
                     continue;
                 }
-                if (!waitsOut(e)) {
+                if (!waitsOut(e) || (batch.hasKeys() && e.type().equals(BODY_CHANGED))) {
                     underWay = e.stored() == Stored.UNKNOWN ? batch : null;
                     throw e;
                 }
@@ -616,7 +641,13 @@ public final class AppendRun {
     }
 
     /** Appends under the present number, also if an earlier batch is in doubt there. */
-    private Appended append(String type, byte[] body) {
+    private Appended append(String type, byte[] body, boolean hasKeys) {
+        if (hasKeys) {
+            if (producer.inDoubt()) {
+                continueAt(producer.seq());
+            }
+            return producer.appendKeyedEnvelopes(body, expect);
+        }
         if (key != null) {
             Appended appended = producer.appendWithKey(key, type, body, expect);
             if (appended.duplicate()) {

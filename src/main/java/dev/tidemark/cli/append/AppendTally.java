@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param refused those among them that are JSON, such as envelopes with a bad header
  * @param notUtf8 lines of text that aren't UTF-8
  * @param skipped lines that were left out
+ * @param duplicates lines whose keys the stream knew
  */
 record AppendTally(
         long events,
@@ -17,10 +18,11 @@ record AppendTally(
         long refused,
         long notUtf8,
         long skipped,
+        long duplicates,
         long throughLine,
         String firstId,
         String lastId) {
-    static final AppendTally NONE = new AppendTally(0, 0, 0, 0, 0, 0, "", "");
+    static final AppendTally NONE = new AppendTally(0, 0, 0, 0, 0, 0, 0, "", "");
 
     AppendTally plus(Batch batch, Appended appended, LineRules rules) {
         return new AppendTally(
@@ -29,13 +31,14 @@ record AppendTally(
                 refused + (rules.allText() ? 0 : batch.jsonAsText()),
                 notUtf8 + batch.notUtf8(),
                 skipped,
+                duplicates + appended.duplicates(),
                 batch.last(),
-                firstId.isEmpty() ? appended.first() : firstId,
-                appended.last());
+                firstId.isEmpty() && appended.count() > 0 ? appended.first() : firstId,
+                appended.count() > 0 ? appended.last() : lastId);
     }
 
     AppendTally plusSkipped() {
-        return new AppendTally(events, texts, refused, notUtf8, skipped + 1, throughLine, firstId, lastId);
+        return new AppendTally(events, texts, refused, notUtf8, skipped + 1, duplicates, throughLine, firstId, lastId);
     }
 
     /**
@@ -74,6 +77,7 @@ record AppendTally(
                         "line is refused as it is, and is stored as text",
                         "lines are refused as they are, and are stored as text")
                 + counted(notUtf8, "line isn't UTF-8", "lines aren't UTF-8")
+                + counted(duplicates, "line was stored before", "lines were stored before")
                 + counted(skipped, "line left out", "lines left out");
     }
 

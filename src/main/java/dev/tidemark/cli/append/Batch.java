@@ -25,25 +25,43 @@ record Batch(List<Line> lines, String type) {
      * @param number from 1
      * @param bytes without the line's end; not copied
      * @param isText true if the line is stored as text, whatever it holds
-     * @param headers {@link LineRules#headers} in UTF-8
+     * @param members those that its envelope gets: {@link LineRules#headers} in UTF-8, and its key
+     * @param hasKey true if the line has an idempotency key
      */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares lines
-    record Line(long number, byte[] bytes, boolean isText, byte[] headers) {
+    record Line(long number, byte[] bytes, boolean isText, byte[] members, boolean hasKey) {
         private static final int TEXT_ENVELOPE_BYTES = 47;
 
+        Line(long number, byte[] bytes, boolean isText, byte[] members) {
+            this(number, bytes, isText, members, false);
+        }
+
         Line asText() {
-            return new Line(number, bytes, true, headers);
+            return new Line(number, bytes, true, members, hasKey);
+        }
+
+        /** @param member empty if the line is an envelope that has the key */
+        Line withKey(byte[] member) {
+            return new Line(
+                    number,
+                    bytes,
+                    isText,
+                    ByteBuffer.allocate(member.length + members.length)
+                            .put(member)
+                            .put(members)
+                            .array(),
+                    true);
         }
 
         /** Length in a request, roughly. */
         long size() {
-            return headers.length + (isText ? TEXT_ENVELOPE_BYTES + bytes.length * 4L / 3 : bytes.length + 10L);
+            return members.length + (isText ? TEXT_ENVELOPE_BYTES + bytes.length * 4L / 3 : bytes.length + 10L);
         }
 
         private void writeEnvelope(ByteArrayOutputStream out) {
             if (isText) {
                 writeExactly(out, "\"text/plain\"");
-            } else if (headers.length > 0 && !new JsonScanner(bytes).isOneValue(0, bytes.length)) {
+            } else if (members.length > 0 && !new JsonScanner(bytes).isOneValue(0, bytes.length)) {
                 // The server refuses this. As "data", a line such as 1,"time":5 would become members of the envelope.
                 writeExactly(out, "\"application/json\"");
             } else {
@@ -60,10 +78,10 @@ record Batch(List<Line> lines, String type) {
             out.writeBytes(ascii("\"}"));
         }
 
-        private void begin(ByteArrayOutputStream out, String members) {
+        private void begin(ByteArrayOutputStream out, String rest) {
             out.write('{');
-            out.writeBytes(headers);
-            out.writeBytes(ascii(members));
+            out.writeBytes(members);
+            out.writeBytes(ascii(rest));
         }
 
         private static byte[] ascii(String text) {
@@ -86,6 +104,11 @@ record Batch(List<Line> lines, String type) {
 
     long last() {
         return numberOf(lines.size());
+    }
+
+    /** True if the lines have idempotency keys. Either all of a batch have one, or none. */
+    boolean hasKeys() {
+        return lines.get(0).hasKey();
     }
 
     /** Number of lines that are stored as text. */
@@ -113,7 +136,7 @@ record Batch(List<Line> lines, String type) {
     }
 
     private boolean isPlain() {
-        return lines.get(0).headers().length == 0 && texts() == 0;
+        return lines.get(0).members().length == 0 && texts() == 0;
     }
 
     byte[] body() {

@@ -25,7 +25,11 @@ final class ConditionOptions {
     private boolean failIfRecreated;
 
     boolean isGiven() {
-        return last != null || empty || failIfRecreated;
+        return hasFirst() || failIfRecreated;
+    }
+
+    boolean hasFirst() {
+        return last != null || empty;
     }
 
     /** The condition of the first request. */

@@ -1,5 +1,7 @@
 package dev.tidemark.event.filter;
 
+import dev.tidemark.event.BodyHash;
+import dev.tidemark.event.ContentType;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
 import java.nio.ByteBuffer;
@@ -23,7 +25,7 @@ public final class KeyPath {
     private final String text;
     private final Condition.Operand path;
     private final Payload payload;
-    private final MessageDigest digest = Key.sha256();
+    private final MessageDigest digest = BodyHash.digest();
 
     private KeyPath(String text, PathTree root, Condition.Operand path) {
         this.text = text;
@@ -88,6 +90,17 @@ public final class KeyPath {
         Key key = Key.of(path.in(payload), digest);
         payload.unload();
         return key;
+    }
+
+    /** The key of a JSON payload as text; null if there is none. */
+    public @Nullable String textIn(byte[] json) {
+        payload.load(ContentType.JSON, json, 0, json.length);
+        Value value = path.in(payload);
+        String text = value.isScalar()
+                ? new String(value.bytes, value.from, value.to - value.from, StandardCharsets.UTF_8)
+                : null;
+        payload.unload();
+        return text;
     }
 
     /** As {@link #exactKey(String, byte[], int, int)}, for an event of a chunk. */

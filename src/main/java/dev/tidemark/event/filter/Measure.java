@@ -1,5 +1,6 @@
 package dev.tidemark.event.filter;
 
+import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.ReservedType;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -22,7 +23,7 @@ public final class Measure {
     private final Condition.@Nullable Operand value;
     private final Condition.@Nullable Operand by;
     private final Payload payload;
-    private final MessageDigest digest = Key.sha256();
+    private final MessageDigest digest = BodyHash.digest();
 
     // The results for the last event.
     private @Nullable BigDecimal number;

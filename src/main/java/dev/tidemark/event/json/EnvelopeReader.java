@@ -1,6 +1,7 @@
 package dev.tidemark.event.json;
 
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.EventKey;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.Headers;
 import dev.tidemark.event.NewEvent;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   "time": a string or a number, see {@link TimeText},   optional
  *   "content_type": "…",                                optional; by default application/json, text/plain, application/octet-stream
  *   "headers": {"name": "value"},                       optional; see {@link Headers}
+ *   "idempotency_key": "…",                             optional; see {@link EventKey}
  *   "id": "EVT…"}                                       optional
  *
  *  {"finish": "reason"}                                the {@link Finish} of the stream; with time and id at most
@@ -49,6 +51,7 @@ public final class EnvelopeReader {
         TIME,
         CONTENT_TYPE,
         HEADERS,
+        IDEMPOTENCY_KEY,
         ID,
         FINISH,
         REDIS_ID,
@@ -97,6 +100,7 @@ public final class EnvelopeReader {
     private final ToLongFunction<String> times;
     private final boolean namesStreams;
     private final Map<Key, Span> values = new EnumMap<>(Key.class);
+    private EventKey.@Nullable Hashes hashes;
 
     /** @param defaultTime claimed time of envelopes without one of their own, or {@link dev.tidemark.event.Event#NO_TIME} */
     public EnvelopeReader(byte[] bytes, JsonScanner scanner, long defaultTime) {
@@ -158,8 +162,27 @@ public final class EnvelopeReader {
         String type = type(key);
         byte[] sent = payload(key, payload, type);
         boolean isExported = key == Key.DATA && values.containsKey(Key.ID);
-        return new NewEvent(
-                sent, withHeaders(isExported ? ImportedType.of(type, sent) : type), time(), id(), line, false);
+        return withKey(new NewEvent(
+                sent, withHeaders(isExported ? ImportedType.of(type, sent) : type), time(), id(), line, false));
+    }
+
+    private NewEvent withKey(NewEvent event) {
+        Span span = values.get(Key.IDEMPOTENCY_KEY);
+        if (span == null) {
+            return event;
+        }
+        String text = string(Key.IDEMPOTENCY_KEY, span);
+        if (!EventKey.isValid(text)) {
+            throw new MalformedBody(
+                    span.from,
+                    EventKey.NAME + " is '" + Problem.quote(text) + "'; allowed are 1 to " + EventKey.LENGTH_MAX
+                            + " printable ASCII characters");
+        }
+        if (event.importId() != null) {
+            throw new MalformedBody(span.from, "an envelope with an id takes no " + EventKey.NAME);
+        }
+        hashes = hashes == null ? new EventKey.Hashes() : hashes;
+        return event.withKey(new EventKey(text, hashes.of(event)));
     }
 
     private String withHeaders(String type) {
@@ -246,7 +269,7 @@ public final class EnvelopeReader {
                     unknownAt,
                     "unknown keys in the envelope: " + Problem.quote(unknown)
                             + "; allowed are data, text, base64, time, content_type, "
-                            + (namesStreams ? "stream" : "id") + ", finish, headers"
+                            + (namesStreams ? "stream" : "id") + ", finish, headers, " + EventKey.NAME
                             + (isOfRead
                                     ? "; this is an event as 'tidemark read' prints it, and 'tidemark export' prints envelopes"
                                     : ""));

@@ -116,8 +116,10 @@ public final class RangeResponse {
         Future<Scan> started = search == null
                 ? reads.scan(name, request)
                 : search.scan(request)
-                        .compose(scan ->
-                                search.hint().onSuccess(found -> advice = found).map(scan));
+                        .compose(scan -> search.hint().map(found -> {
+                            advice = found;
+                            return scan;
+                        }));
         exchange.on(started.recover(failure -> Future.failedFuture(explained(failure))), scan -> {
             continuation = scan::continuation;
             if (exchange.isHead()) {

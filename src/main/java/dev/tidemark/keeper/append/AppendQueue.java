@@ -15,7 +15,6 @@ import dev.tidemark.keeper.stripe.Reconnect;
 import dev.tidemark.keeper.stripe.StripeContext;
 import dev.tidemark.keeper.stripe.StripeKeeper;
 import dev.tidemark.livelog.StripeAppender;
-import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -49,7 +48,7 @@ import org.slf4j.LoggerFactory;
  *       again under new ids. If a later append is stored first, it is refused instead, to keep the order.
  * </ul>
  *
- * <p>A request that waits for earlier requests of its producer is in the {@link ProducerTable} instead. {@link #expire}
+ * <p>A request that waits for earlier requests of its producer is in the {@link ProducerTable} instead, and one that waits for its keys in {@link KeyedAppends}. {@link #expire}
  * fails the appends that have waited too long. Error responses have the field {@code stored}, which is "no" if the
  * events are certainly not stored, and otherwise "unknown".
  */
@@ -62,6 +61,12 @@ public final class AppendQueue {
     private final StripeContext context;
     private final KeeperLoop loop;
     private final ProducerTable producers;
+
+    /** Null until an append has an idempotency key. */
+    private @Nullable KeyedAppends keyed;
+
+    /** False if the stream had no event when this stripe opened. */
+    private boolean hasHistory = true;
 
     /** The bytes that this stripe has added to Redis since the last check of Redis's memory. */
     private final MemoryBudget.Share redisShare = new MemoryBudget.Share();
@@ -98,6 +103,7 @@ public final class AppendQueue {
         if (lastOrdinal == 0) {
             producers.restored(List.of(), context.nowMs());
         }
+        hasHistory = lastOrdinal > 0 || context.stream.stripes() > 1;
         waiting.forEach(append -> append.sinceNs = context.clock.monotonicNs());
     }
 
@@ -108,8 +114,13 @@ public final class AppendQueue {
      * for other appends, or until its ids are reserved.
      */
     public boolean prepare(PendingAppend append, EventNumbering numbering) {
-        // A producer's request may be a retry, be out of order, or have to wait for an earlier one.
-        if (append.request != null && !producers.admit(append, context.nowMs())) {
+        if (KeyedAppends.isFor(append)) {
+            keyed = keyed == null ? new KeyedAppends(context, hasHistory) : keyed;
+            if (!keyed.admit(append)) {
+                return false;
+            }
+        } else if (append.request != null && !producers.admit(append, context.nowMs())) {
+            // A producer's request may be a retry, be out of order, or have to wait for an earlier one.
             if (producers.wasFull()) {
                 loop.counters.refused(RefusalReason.PRODUCERS, context.clock.monotonicNs());
             }
@@ -230,7 +241,10 @@ public final class AppendQueue {
 
     /** The value of {@code stored} for an append that wasn't sent: unknown if an earlier try of the same request may be stored. */
     public Stored storedBefore(PendingAppend append) {
-        return producers.storedBefore(append);
+        if (!KeyedAppends.isFor(append)) {
+            return producers.storedBefore(append);
+        }
+        return keyed != null ? keyed.storedBefore(append) : hasHistory ? Stored.UNKNOWN : Stored.NO;
     }
 
     /** Adds to the bytes that this queue holds of the memory budget, or releases them if negative. */
@@ -300,7 +314,11 @@ public final class AppendQueue {
 
     /** Records that Redis has stored an append. */
     public void stored(PendingAppend append) {
-        producers.stored(append);
+        if (keyed != null && KeyedAppends.isFor(append)) {
+            keyed.stored(append);
+        } else {
+            producers.stored(append);
+        }
         loop.room.stored();
         failBounced();
     }
@@ -486,7 +504,9 @@ public final class AppendQueue {
     public void sendAgain(List<PendingAppend> notStored) {
         for (int i = notStored.size() - 1; i >= 0; i--) {
             PendingAppend append = notStored.get(i);
-            if (append.hasResponse()) {
+            if (append.hasResponse() && keyed != null && KeyedAppends.isFor(append)) {
+                keyed.release(append);
+            } else if (append.hasResponse()) {
                 producers.notStored(append);
             } else {
                 append.decidedByFence = false;
@@ -503,9 +523,11 @@ public final class AppendQueue {
         // Such an append is sent without passing through `waiting`. It must not overtake a first waiting append that
         // has bounced, or that maySend() holds back.
         boolean mayOvertake = waiting.isEmpty() || (waiting.element().bounced == null && maySend(waiting.element()));
-        return context.published.isReachable && mayOvertake
-                ? producers.nextReady(context.nowMs(), context.clock.monotonicNs())
-                : null;
+        if (!context.published.isReachable || !mayOvertake) {
+            return null;
+        }
+        PendingAppend next = producers.nextReady(context.nowMs(), context.clock.monotonicNs());
+        return next == null && keyed != null ? keyed.nextReady() : next;
     }
 
     // ---- producers ----
@@ -523,16 +545,7 @@ public final class AppendQueue {
     public Future<Void> restoreHistory(StripeAppender appender, Position watermark) {
         producers.restoring();
         List<StoredRequest> live = new ArrayList<>();
-        // Read the live log above the watermark. If all events are folded, the range is empty, and no command is sent.
-        // With an acceptance window, entry ids may lie above the events' ids, so the live log is always read.
-        StripeSnapshot memory = context.stream.snapshot(context.stripe.index());
-        Position through = memory.hasWindow() || memory.tail().isAfter(watermark) ? Position.MAX : watermark;
-        return context.read(appender, watermark, through, event -> {
-                    StoredRequest request = StoredRequest.of(event);
-                    if (request != null) {
-                        live.add(request);
-                    }
-                })
+        return context.readRequests(appender, context.stripe.index(), watermark, live::add)
                 .compose(read -> loop.archive.requests(context.stream, context.stripe.index()))
                 .transform(archived -> {
                     if (archived.succeeded()) {
@@ -549,6 +562,18 @@ public final class AppendQueue {
                 });
     }
 
+    /** See {@link KeyedAppends#loadIfWanted}. */
+    public @Nullable Future<Void> loadKeys(StripeAppender appender, Position watermark) {
+        return keyed == null ? null : keyed.loadIfWanted(appender, watermark);
+    }
+
+    /** See {@link KeyedAppends#tidy}. */
+    public void tidyKeys() {
+        if (keyed != null) {
+            keyed.tidy();
+        }
+    }
+
     // ---- timeouts and closing ----
 
     /** True if nothing is in flight and nothing waits for the stripe. */
@@ -558,12 +583,16 @@ public final class AppendQueue {
 
     /** True if an append hasn't been sent yet. */
     public boolean hasWaiting() {
-        return !waiting.isEmpty() || producers.hasWaiting();
+        return !waiting.isEmpty() || waitsApart();
+    }
+
+    private boolean waitsApart() {
+        return producers.hasWaiting() || (keyed != null && keyed.hasWaiting());
     }
 
     /** True if all appends have their responses. */
     public boolean isQuiet() {
-        return isEmpty() && !producers.hasWaiting();
+        return isEmpty() && !waitsApart();
     }
 
     /**
@@ -592,6 +621,9 @@ public final class AppendQueue {
             append.fail(append.refusedForNow ? notReady(append, why) : unanswered());
         }
         producers.expire(loop.openMsMax(), responseMs + roomMs, context.clock.monotonicNs());
+        if (keyed != null) {
+            keyed.expire(loop.openMsMax(), responseMs + roomMs);
+        }
     }
 
     private Problem unanswered() {
@@ -617,13 +649,20 @@ public final class AppendQueue {
     public void failAll(RuntimeException problem) {
         failWaiting(problem);
         drainInFlight().forEach(append -> append.fail(problem));
-        producers.takeWaiting().forEach(append -> append.fail(problem));
+        closeTables().forEach(append -> append.fail(problem));
+    }
+
+    /** Frees the keys, and returns the appends that wait for a producer or a key. */
+    private List<PendingAppend> closeTables() {
+        List<PendingAppend> all = producers.takeWaiting();
+        all.addAll(keyed == null ? List.of() : keyed.close());
+        return all;
     }
 
     /** Fails all appends, whatever state they are in, because the stripe's keeper has failed. */
     public void abandonAll(KeeperFailure keeperFailure) {
         drainInFlight().forEach(append -> append.abandon(keeperFailure.problem(Stored.UNKNOWN)));
-        List<PendingAppend> left = producers.takeWaiting();
+        List<PendingAppend> left = closeTables();
         while (!waiting.isEmpty()) {
             left.add(takeWaiting());
         }

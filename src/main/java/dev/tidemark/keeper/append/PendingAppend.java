@@ -1,10 +1,13 @@
 package dev.tidemark.keeper.append;
 
+import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
+import dev.tidemark.event.EventKey;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.Producer;
 import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.RequestIds;
 import dev.tidemark.event.RequestMark;
@@ -24,11 +27,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PendingAppend {
     private static final long HEAP_BYTES_AN_EVENT = 200;
+    private static final long HEAP_BYTES_A_KEYED_EVENT = 800;
     private static final long LIVE_LOG_BYTES_AN_EVENT = 100;
 
     private static final NewEntries UNSENT = NewEntries.plain(List.of());
 
-    final List<NewEvent> events;
+    /** Without the skipped ones, once there is a {@link #claim}. */
+    List<NewEvent> events;
+
+    /** Set once the append's idempotency keys are under way. */
+    @Nullable
+    KeyClaim claim;
     /** Identifies the request, for exactly-once; null if the client didn't ask for that. {@link ProducerTable} may change its producer. */
     @Nullable
     ProducerRequest request;
@@ -42,7 +51,7 @@ public final class PendingAppend {
     public final boolean finishes;
 
     /** Payload bytes. */
-    public final long bytes;
+    public long bytes;
 
     /** Monotonic time at which the present wait began. */
     public long sinceNs;
@@ -106,11 +115,14 @@ public final class PendingAppend {
         this.sinceNs = sinceNs;
         this.arrivedNs = sinceNs;
         this.promise = promise;
-        long sum = 0;
-        for (NewEvent event : events) {
-            sum += event.bytes();
-        }
-        this.bytes = sum;
+        bytes = NewEvent.bytes(events);
+    }
+
+    /** Leaves out the skipped events. No queue may count the append's bytes at that moment. */
+    void claimed(KeyClaim of) {
+        claim = of;
+        events = of.fresh;
+        bytes = NewEvent.bytes(events);
     }
 
     /**
@@ -118,7 +130,7 @@ public final class PendingAppend {
      * objects for each event.
      */
     long heapBytes() {
-        return 3 * bytes + HEAP_BYTES_AN_EVENT * events.size();
+        return 3 * bytes + (hasEventKeys() ? HEAP_BYTES_A_KEYED_EVENT : HEAP_BYTES_AN_EVENT) * events.size();
     }
 
     /** Heap bytes before the Redis command is built. */
@@ -137,7 +149,18 @@ public final class PendingAppend {
 
     /** Responds with the ids of the events. */
     public void succeed() {
-        promise.tryComplete(new Appends.Appended(idsOf(minted), lastEntry()));
+        succeed(
+                claim != null && hasEventKeys()
+                        ? claim.response(minted)
+                        : new Appends.Appended(idsOf(minted), lastEntry()));
+    }
+
+    void succeed(Appends.Appended response) {
+        promise.tryComplete(response);
+    }
+
+    private boolean hasEventKeys() {
+        return request != null && request.producer().isEventKeys();
     }
 
     /** Responds to a repeated request with the ids of its first try. */
@@ -170,24 +193,34 @@ public final class PendingAppend {
 
     /**
      * Stores the producer, the body's hash and the ids in the request's first event, so that a retry can be recognized
-     * after a restart.
+     * after a restart. An event with its own key is marked like a request of one event.
      */
-    private static void mark(List<Event> fresh, ProducerRequest of) {
-        Event first = fresh.get(0);
-        RequestIds ids = RequestIds.of(idsOf(fresh));
+    private void mark(List<Event> fresh, ProducerRequest of) {
+        if (!hasEventKeys()) {
+            fresh.set(0, marked(fresh.get(0), of.producer(), of.body(), idsOf(fresh)));
+            return;
+        }
+        for (int i = 0; i < fresh.size(); i++) {
+            EventKey key = events.get(i).key();
+            if (key != null) {
+                Event event = fresh.get(i);
+                fresh.set(i, marked(event, of.producer().withKey(key), key.event(), List.of(event.id())));
+            }
+        }
+    }
+
+    private static Event marked(Event event, Producer producer, BodyHash body, List<Position> ids) {
         EventExtras extras =
-                new EventExtras(of.producer(), new RequestMark(of.body(), ids), first.voided(), first.sequence());
-        fresh.set(
-                0,
-                new Event(
-                        first.id(),
-                        first.entry(),
-                        first.ordinal(),
-                        first.time(),
-                        first.late(),
-                        first.type(),
-                        extras,
-                        first.payload()));
+                new EventExtras(producer, new RequestMark(body, RequestIds.of(ids)), event.voided(), event.sequence());
+        return new Event(
+                event.id(),
+                event.entry(),
+                event.ordinal(),
+                event.time(),
+                event.late(),
+                event.type(),
+                extras,
+                event.payload());
     }
 
     /** Entry id of the first event. */

@@ -18,11 +18,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a request with a producer id or an idempotency key exactly once, however often the client sends it. Owned by
+ * Stores a request with a producer id exactly once, however often the client sends it. Owned by
  * the stripe's keeper.
  *
- * <p>A <i>writer</i> is a producer or an idempotency key. A producer's requests have an <i>epoch</i>, which rises when
- * the producer restarts, and a number ({@code seq}) that counts up within the epoch. A key has only one request. The
+ * <p>A producer is also called a <i>writer</i>. Its requests have an <i>epoch</i>, which rises when
+ * the producer restarts, and a number ({@code seq}) that counts up within the epoch.  The
  * <i>history</i> ({@link ProducerHistory}) remembers the last stored requests of each writer. It is bounded, and each
  * writer takes one of its <i>slots</i>.
  *
@@ -87,9 +87,7 @@ final class ProducerTable {
     /** Earliest monotonic time for the next attempt to restore the history. */
     private long restoreAtNs = Long.MIN_VALUE;
 
-    // The numbers of keys and of new producers with a request under way. Each will need a slot if its request is
-    // stored, so they count as taken slots already.
-    private int keysUnderWay;
+    /** Number of new producers with a request under way. Each will need a slot if its request is stored, so they count as taken slots already. */
     private int newProducersUnderWay;
 
     /** Number of all requests that wait in this table. {@link #waitingBytes} is their size. */
@@ -108,13 +106,13 @@ final class ProducerTable {
         return Objects.requireNonNull(append.request, "request of a producer");
     }
 
-    /** The writer of a request: its idempotency key, or its producer with epoch and number set to 0. */
+    /** The writer of a request: its producer with epoch and number set to 0. */
     private static Producer writer(PendingAppend append) {
         return writer(request(append).producer());
     }
 
     private static Producer writer(Producer producer) {
-        return producer.isIdempotencyKey() ? producer : new Producer(producer.id(), 0, 0);
+        return new Producer(producer.id(), 0, 0);
     }
 
     // ---- history ----
@@ -166,7 +164,7 @@ final class ProducerTable {
                 : admitAfterPending(requestsOfWriter, append, nowMs);
     }
 
-    /** True if the sender began this key or producer when it could only append, so that a retry must be looked up there. */
+    /** True if the sender began this producer when it could only append, so that a retry must be looked up there. */
     private boolean continuesOwned(ProducerRequest request, long nowMs) {
         Producer owned = request.owned();
         if (owned == null) {
@@ -178,7 +176,7 @@ final class ProducerTable {
         }
         WriterRequests common = history.find(request.producer(), nowMs);
         // Of two producers, the one that was used last counts, so that other writers can still fence this one.
-        return common == null || owned.isIdempotencyKey() || !own.isOlderThan(common.lastMs);
+        return common == null || !own.isOlderThan(common.lastMs);
     }
 
     /**
@@ -239,7 +237,7 @@ final class ProducerTable {
         return was;
     }
 
-    /** Decides by the remembered requests. True if the append should be sent now. An idempotency key has only one request. */
+    /** Decides by the remembered requests. True if the append should be sent now.  */
     private boolean decide(PendingAppend append, long nowMs) {
         Producer producer = request(append).producer();
         WriterRequests known = history.find(producer, nowMs);
@@ -278,20 +276,15 @@ final class ProducerTable {
             append.fail(Refusals.gap(request(append).producer(), 0));
             return false;
         }
-        boolean isKey = request(append).producer().isIdempotencyKey();
+
         String client =
                 ClientSlots.clientOf(request(append).producer(), request(append).client());
-        boolean hasPlace = isKey
-                ? history.hasPlaceForKey(client, keysUnderWay, nowMs)
-                : history.hasPlaceForProducer(client, newProducersUnderWay, nowMs);
+        boolean hasPlace = history.hasPlaceForProducer(client, newProducersUnderWay, nowMs);
         if (hasPlace) {
             begin(append, /* isNew= */ true);
         } else {
             full = true;
-            append.fail(
-                    isKey
-                            ? Refusals.tooManyKeys(history.keysMax())
-                            : Refusals.tooManyProducers(history.producersMax()));
+            append.fail(Refusals.tooManyProducers(history.producersMax()));
         }
         return hasPlace;
     }
@@ -303,15 +296,7 @@ final class ProducerTable {
         append.isProducersCurrent = true;
         append.whenDropped = () -> notStored(append);
         requestsOfWriter.isNew = isNew;
-        countUnderWay(request(append).producer().isIdempotencyKey(), isNew, 1);
-    }
-
-    private void countUnderWay(boolean isKey, boolean isNew, int difference) {
-        if (isKey) {
-            keysUnderWay += difference;
-        } else if (isNew) {
-            newProducersUnderWay += difference;
-        }
+        newProducersUnderWay += isNew ? 1 : 0;
     }
 
     /** Responds to a retry with the ids of its first try, or refuses it if its body differs. */
@@ -355,7 +340,7 @@ final class ProducerTable {
             return;
         }
         append.isProducersCurrent = false;
-        countUnderWay(writer.isIdempotencyKey(), requestsOfWriter.isNew, -1);
+        newProducersUnderWay -= requestsOfWriter.isNew ? 1 : 0;
         requestsOfWriter.underWay = null;
         if (requestsOfWriter.waiting.isEmpty()) {
             requestsByProducer.remove(writer);

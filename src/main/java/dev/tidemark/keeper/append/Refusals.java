@@ -1,6 +1,7 @@
 package dev.tidemark.keeper.append;
 
 import dev.tidemark.event.Producer;
+import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.event.id.Problem.Stored;
@@ -107,24 +108,31 @@ public final class Refusals {
                 .with("stored", Stored.NO.text());
     }
 
-    static Problem tooManyKeys(int max) {
-        return tooMany(
-                Kind.TOO_MANY_KEYS,
-                max,
-                "idempotency keys are remembered already; each is forgotten after " + ProducerHistory.KEY_MS / 60_000
-                        + " minutes");
+    static Problem eventChanged(Producer key, int line) {
+        return new Problem(
+                        Kind.BODY_CHANGED,
+                        "line " + line + ": idempotency key '" + Problem.quote(key.sentId())
+                                + "' stands for another payload, content type, time or headers; a repetition must be the same")
+                .with("line", line)
+                .with("stored", Stored.NO.text());
+    }
+
+    static Problem tooManyKeys(long bytesMax, Stored stored) {
+        return new Problem(
+                        Kind.TOO_MANY_KEYS,
+                        "the memory for idempotency keys is full (" + (bytesMax >> 20)
+                                + " MiB of memory.max), and none of the last "
+                                + StoredRequest.KEY_MS / 60_000
+                                + " minutes may be forgotten; try again later, or give the server more memory")
+                .with("stored", stored.text());
     }
 
     static Problem tooManyProducers(int max) {
-        return tooMany(
-                Kind.TOO_MANY_PRODUCERS,
-                max,
-                "producers are remembered already; one that has been silent for " + ProducerHistory.SILENT_MS / 60_000
-                        + " minutes makes room for a new one");
-    }
-
-    private static Problem tooMany(Kind kind, int max, String what) {
-        return new Problem(kind, max + " " + what + ". Until then there is room only for clients that hold few of them")
+        return new Problem(
+                        Kind.TOO_MANY_PRODUCERS,
+                        max + " producers are remembered already; one that has been silent for "
+                                + ProducerHistory.SILENT_MS / 60_000
+                                + " minutes makes room for a new one. Until then there is room only for clients that hold few of them")
                 .with("max", max)
                 .with("stored", Stored.NO.text());
     }

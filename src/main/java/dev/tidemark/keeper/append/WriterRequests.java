@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remembered requests of one writer, which is a producer or an idempotency key. For a producer, these are the last
- * requests of one epoch, in the order of their numbers; for a key, the newest. They are rows in one array, because a
+ * The remembered requests of one producer: the last
+ * requests of one epoch, in the order of their numbers. They are rows in one array, because a
  * server may remember millions, and the garbage collector would otherwise visit eight objects for each. One thread.
  */
 final class WriterRequests {
@@ -24,7 +24,7 @@ final class WriterRequests {
     private static final int EVENTS = 6;
     private static final int WIDTH = 7;
 
-    /** Producer id, or the idempotency key. */
+    /** Producer id. */
     final String id;
     /** Time at which the newest request was stored. Set by the history. */
     long lastMs = Long.MIN_VALUE;
@@ -83,14 +83,11 @@ final class WriterRequests {
     /** Adds a request of this writer, unless it is known or outdated. */
     void add(StoredRequest request) {
         Producer producer = request.producer();
-        // Ignore an older use of a key, or an older epoch. A newer one replaces all rows.
-        if (size > 0) {
-            boolean isKey = producer.isIdempotencyKey();
-            if (isKey ? request.storedMs() <= lastMs : producer.epoch() < epoch) {
-                return;
-            }
-            size = isKey || producer.epoch() > epoch ? 0 : size;
+        // Ignore an older epoch. A newer one replaces all rows.
+        if (size > 0 && producer.epoch() < epoch) {
+            return;
         }
+        size = producer.epoch() > epoch ? 0 : size;
         epoch = producer.epoch();
         int at = size;
         while (at > 0 && seq(at - 1) >= producer.seq()) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Redis's disk. All keepers of a shard share one budget. A stripe that takes much is refused first, so others still
  * find room. Any thread.
  *
- * <p>The server's memory holds events, and appends in progress. It is shared with the other shards of the process,
+ * <p>The server's memory holds events, idempotency keys, and appends in progress. It is shared with the other shards of the process,
  * through the {@link MemoryPool}. Its last eighth is a <i>reserve</i>. With a {@code memory.max} of 800 MB:
  *
  * <ul>
@@ -60,6 +60,8 @@ public final class MemoryBudget {
     private final MemoryPool pool;
     private final AtomicLong bytes = new AtomicLong();
 
+    public final KeyBudget keys;
+
     /**
      * Bytes of the appends that wait for room. They are counted separately, or they would take the room that they wait
      * for.
@@ -81,6 +83,7 @@ public final class MemoryBudget {
         this.pool = pool;
         this.bytesMax = bytesMax;
         this.reserve = bytesMax / RESERVE_PART;
+        keys = new KeyBudget(this, pool, bytesMax);
     }
 
     // ---- our memory ----
@@ -93,10 +96,12 @@ public final class MemoryBudget {
     /** Joins the pool, so that the other shards count this shard's bytes. */
     public void join() {
         pool.join(bytes);
+        pool.keys.add(keys.bytes);
     }
 
     public void leave() {
         pool.leave(bytes);
+        pool.keys.remove(keys.bytes);
     }
 
     /** The bytes of this shard. */

@@ -35,6 +35,9 @@ public final class MemoryPool {
     /** For each shard, the estimated heap bytes of its streams' objects. */
     public final Set<AtomicLong> streams = new CopyOnWriteArraySet<>();
 
+    /** For each shard, the bytes of its idempotency keys, which are also a part of its share. */
+    final Set<AtomicLong> keys = new CopyOnWriteArraySet<>();
+
     // The bytes that keepers should keep free for the retry of a refused append, and until when. Guarded by this
     // object.
     private long wanted;

@@ -1,6 +1,7 @@
 package dev.tidemark.keeper.stripe;
 
 import dev.tidemark.event.Event;
+import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.KeeperLoop;
@@ -10,6 +11,7 @@ import dev.tidemark.keeper.MemberProgress;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.SealClock;
+import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.function.Consumer;
 
@@ -98,10 +100,31 @@ public final class StripeContext implements SealClock {
     }
 
     /** Reads all entries of the live log between two positions, some at a time. */
-    public Future<Void> read(StripeAppender appender, Position after, Position through, Consumer<Event> to) {
+    Future<Void> read(StripeAppender appender, Position after, Position through, Consumer<Event> to) {
+        return read(appender, stripe, after, through, to);
+    }
+
+    private static Future<Void> read(
+            StripeAppender appender, StripeId stripe, Position after, Position through, Consumer<Event> to) {
         return appender.range(stripe, after, through, PAGE).compose(page -> {
             page.events().forEach(to);
-            return page.full() ? read(appender, page.last(), through, to) : Future.succeededFuture();
+            return page.full() ? read(appender, stripe, page.last(), through, to) : Future.succeededFuture();
+        });
+    }
+
+    /** Reads the requests of producers and keys that the live log of any stripe of this stream has above the watermark. */
+    public Future<Void> readRequests(
+            StripeAppender appender, int index, Position watermark, Consumer<StoredRequest> to) {
+        // If all events are folded, the range is empty, and no command is sent. With an acceptance window, entry ids
+        // may lie above the events' ids, so the live log is always read. Another stripe may not be open yet.
+        StripeSnapshot memory = stream.snapshot(index);
+        boolean mayHaveMore =
+                index != stripe.index() || memory.hasWindow() || memory.tail().isAfter(watermark);
+        return read(appender, stream.stripe(index), watermark, mayHaveMore ? Position.MAX : watermark, event -> {
+            StoredRequest request = StoredRequest.of(event);
+            if (request != null) {
+                to.accept(request);
+            }
         });
     }
 

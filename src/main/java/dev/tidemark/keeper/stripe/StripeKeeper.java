@@ -229,13 +229,20 @@ public final class StripeKeeper extends StripeOwner {
     }
 
     /**
-     * Loads the producers' requests from before the opening, so that a retry of one of them is recognized. This happens
+     * Loads the producers' requests and the keys from before the opening, so that a retry of one of them is recognized. This happens
      * only once an append of a producer needs them.
      */
     private void restoreProducers() {
         StripeAppender appender = loop.appender();
-        if (state == State.OPEN && appender != null && queue.wantsHistory()) {
+        if (state != State.OPEN || appender == null) {
+            return;
+        }
+        if (queue.wantsHistory()) {
             queue.restoreHistory(appender, memory.watermark()).onComplete(restored -> guard(NONE, this::sendWaiting));
+        }
+        Future<Void> keys = queue.loadKeys(appender, memory.watermark());
+        if (keys != null) {
+            keys.onComplete(loaded -> guard(NONE, this::sendWaiting));
         }
     }
 
@@ -653,6 +660,7 @@ public final class StripeKeeper extends StripeOwner {
     public void retireIfUnused() {
         boolean resting = state == State.OPEN && queue.isEmpty() && !stream.hasFollowers();
         guard(NONE, () -> memory.retireIfUnused(resting));
+        guard(NONE, queue::tidyKeys);
     }
 
     @Override

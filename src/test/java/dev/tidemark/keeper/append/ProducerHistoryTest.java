@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class ProducerHistoryTest {
     private static final long NOW = 1_764_440_000_000L;
 
-    private final ProducerHistory history = new ProducerHistory(3, 4);
+    private final ProducerHistory history = new ProducerHistory(3);
 
     private static StoredRequest request(Producer producer, long storedMs) {
         return new StoredRequest(
@@ -44,10 +44,6 @@ class ProducerHistoryTest {
                 .map(request -> request.producer().id())
                 .distinct()
                 .count();
-    }
-
-    private static @Nullable WriterRequests key(ProducerHistory history, String key, long nowMs) {
-        return history.find(Producer.idempotencyKey(key), nowMs);
     }
 
     @Test
@@ -80,7 +76,6 @@ class ProducerHistoryTest {
         for (int seq = 0; seq < 12; seq++) {
             all.add(request("p", 1, seq, NOW + seq));
             all.add(request("q", seq / 5, seq % 5, NOW + seq));
-            all.add(request(Producer.idempotencyKey("k" + seq % 3), NOW + seq));
         }
         all.forEach(history::remember);
         Random random = new Random(seed);
@@ -88,19 +83,16 @@ class ProducerHistoryTest {
             List<StoredRequest> shuffled = new ArrayList<>(all);
             shuffled.addAll(all.subList(0, random.nextInt(all.size())));
             Collections.shuffle(shuffled, random);
-            ProducerHistory other = new ProducerHistory(3, 4);
+            ProducerHistory other = new ProducerHistory(3);
             shuffled.forEach(other::remember);
             assertEquals(new HashSet<>(history.all()), new HashSet<>(other.all()), "seed " + seed);
         }
     }
 
     @Test
-    void aProducerIsForgottenAfterADayAndAKeyAfterAQuarterOfAnHour() {
+    void aProducerIsForgottenAfterADay() {
         history.remember(request("p", 0, 0, NOW));
-        history.remember(request(Producer.idempotencyKey("k"), NOW));
-        long quarter = NOW + ProducerHistory.KEY_MS;
-        assertNotNull(key(history, "k", quarter));
-        assertNull(key(history, "k", quarter + 1));
+
         long day = NOW + ProducerHistory.PRODUCER_MS;
         assertNotNull(producer(history, "p", day));
         assertNull(producer(history, "p", day + 1));
@@ -112,19 +104,15 @@ class ProducerHistoryTest {
     }
 
     @Test
-    void aKeyAndAProducerOfTheSameNameAreStrangers() {
-        history.remember(request("x", 0, 0, NOW));
-        assertNull(key(history, "x", NOW));
-        history.remember(request(Producer.idempotencyKey("x"), NOW));
-        assertNotNull(key(history, "x", NOW));
-        assertEquals(0, Objects.requireNonNull(producer(history, "x", NOW)).epoch());
+    void aKeyIsNoProducer() {
+        history.rememberAll(List.of(request(Producer.idempotencyKey("x"), NOW)));
+        assertNull(producer(history, "x", NOW));
     }
 
     private static ProducerHistory full(String client, int places) {
-        ProducerHistory full = new ProducerHistory(places, places);
+        ProducerHistory full = new ProducerHistory(places);
         for (int i = 0; i < places; i++) {
             full.remember(request("x" + i, 0, 0, NOW + i), client);
-            full.remember(request(Producer.idempotencyKey("k" + i), NOW + i), client);
         }
         return full;
     }
@@ -141,7 +129,7 @@ class ProducerHistoryTest {
 
     @Test
     void whoHoldsMostMakesRoomFirst() {
-        ProducerHistory history = new ProducerHistory(4, 4);
+        ProducerHistory history = new ProducerHistory(4);
         history.remember(request("quiet", 0, 0, NOW), "2.2.2.2#1");
         for (int i = 0; i < 3; i++) {
             history.remember(request("x" + i, 0, 0, NOW + 1), "1.1.1.1#" + i);
@@ -156,15 +144,12 @@ class ProducerHistoryTest {
     void aFullTableHasRoomForClientsThatHoldLittle() {
         ProducerHistory full = full("1.1.1.1#1", 800);
         int more = 0;
-        while (full.hasPlaceForProducer("1.1.1.1#2", 0, NOW) && full.hasPlaceForKey("1.1.1.1#2", 0, NOW)) {
-            full.remember(request("y" + more, 0, 0, NOW + 1_000), "1.1.1.1#2");
-            full.remember(request(Producer.idempotencyKey("y" + more++), NOW + 1_000), "1.1.1.1#2");
+        while (full.hasPlaceForProducer("1.1.1.1#2", 0, NOW)) {
+            full.remember(request("y" + more++, 0, 0, NOW + 1_000), "1.1.1.1#2");
         }
         assertEquals(50, more, "a second connection that takes all it can get leaves half of the reserve");
         assertFalse(full.hasPlaceForProducer("1.1.1.1#1", 0, NOW));
-        assertFalse(full.hasPlaceForKey("1.1.1.1#1", 0, NOW));
         assertTrue(full.hasPlaceForProducer("1.1.1.1#3", 0, NOW));
-        assertTrue(full.hasPlaceForKey("1.1.1.1#3", 0, NOW));
     }
 
     @Test
@@ -181,14 +166,14 @@ class ProducerHistoryTest {
 
     @Test
     void whatIsBuiltAnewRemembersTheSameProducers() {
-        ProducerHistory before = new ProducerHistory(10, 10);
+        ProducerHistory before = new ProducerHistory(10);
         List<StoredRequest> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             all.add(request("x" + i % 30, 0, i, NOW + i));
         }
         before.rememberAll(all);
         Collections.reverse(all);
-        ProducerHistory after = new ProducerHistory(10, 10);
+        ProducerHistory after = new ProducerHistory(10);
         after.rememberAll(before.all());
         after.rememberAll(all);
         assertEquals(producers(before), producers(after));
@@ -200,19 +185,17 @@ class ProducerHistoryTest {
 
     @Test
     void theLimitsOfAStreamAreSharedByItsStripes() {
-        assertEquals(100_000, ProducerHistory.ofStripe(1).keysMax());
-        assertEquals(25_000, ProducerHistory.ofStripe(4).keysMax());
-        assertTrue(ProducerHistory.ofStripe(1_024).keysMax() >= 97);
+        assertEquals(10_000, ProducerHistory.ofStripe(1).producersMax());
+        assertEquals(5_001, ProducerHistory.ofStripe(4).producersMax());
     }
 
-    private static int takeAll(ProducerHistory history, String sender, boolean keys, long nowMs) {
+    private static int takeAll(ProducerHistory history, String sender, long nowMs) {
         int taken = 0;
         while (true) {
-            Producer next =
-                    (keys ? Producer.idempotencyKey("k" + taken) : new Producer("p" + taken, 0, 0)).ownedBy(sender);
+            Producer next = new Producer("p" + taken, 0, 0).ownedBy(sender);
             String connection = "1.1.1." + taken + "#" + taken;
             String client = ClientSlots.clientOf(next, connection);
-            if (!(keys ? history.hasPlaceForKey(client, 0, nowMs) : history.hasPlaceForProducer(client, 0, nowMs))) {
+            if (!history.hasPlaceForProducer(client, 0, nowMs)) {
                 return taken;
             }
             history.remember(request(next, nowMs), connection);
@@ -222,22 +205,21 @@ class ProducerHistoryTest {
 
     @Test
     void aSenderThatOnlyAppendsTakesHalfOfTheFreeSlotsFromAnyAddressAndAfterARestart() {
-        for (boolean keys : List.of(false, true)) {
-            ProducerHistory before = new ProducerHistory(800, 800);
-            assertEquals(450, takeAll(before, "jwt:eve", keys, NOW));
-            ProducerHistory after = new ProducerHistory(800, 800);
-            after.rememberAll(before.all());
-            assertEquals(0, takeAll(after, "jwt:eve", keys, NOW));
-            assertEquals(225, takeAll(after, "jwt:bob", keys, NOW));
-        }
+
+        ProducerHistory before = new ProducerHistory(800);
+        assertEquals(450, takeAll(before, "jwt:eve", NOW));
+        ProducerHistory after = new ProducerHistory(800);
+        after.rememberAll(before.all());
+        assertEquals(0, takeAll(after, "jwt:eve", NOW));
+        assertEquals(225, takeAll(after, "jwt:bob", NOW));
     }
 
     @Test
     void aSenderThatOnlyAppendsEvictsOnlyItsOwnProducersWhileThereIsRoom() {
-        ProducerHistory history = new ProducerHistory(800, 800);
+        ProducerHistory history = new ProducerHistory(800);
         history.remember(request("quiet", 0, 0, NOW), "2.2.2.2#1");
         long later = NOW + ProducerHistory.SILENT_MS + 10;
-        assertEquals(450, takeAll(history, "jwt:eve", false, later));
+        assertEquals(450, takeAll(history, "jwt:eve", later));
         assertNotNull(producer(history, "quiet", later));
 
         String eve = ClientSlots.clientOf(new Producer("new", 0, 0).ownedBy("jwt:eve"), "");

@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Every rule about producers and idempotency keys, without a keeper. */
+/** Every rule about producers , without a keeper. */
 class ProducerTableTest {
-    private static final int KEYS_MAX = 3;
+
     private static final KeeperLimits LIMITS =
             new KeeperLimits(100, 1_000, 6, 1_000, 1_000, 60_000, 1_000, 1_000, 0, false);
 
-    private final ProducerTable table = new ProducerTable(new ProducerHistory(100, KEYS_MAX), LIMITS);
+    private final ProducerTable table = new ProducerTable(new ProducerHistory(100), LIMITS);
     private long nowMs = 1_764_440_000_000L;
     private long seq;
 
@@ -294,7 +294,6 @@ class ProducerTableTest {
     void producersDontWaitForEachOther() {
         sent(producer(0, 0));
         assertTrue(table.admit(tried(new Producer("q", 0, 0), "1").append, nowMs));
-        assertTrue(table.admit(tried(Producer.idempotencyKey("p"), "1").append, nowMs));
     }
 
     @Test
@@ -330,49 +329,8 @@ class ProducerTableTest {
     }
 
     @Test
-    void aKeyIsAnsweredAgainForAQuarterOfAnHour() {
-        Producer key = Producer.idempotencyKey("k");
-        Try first = stored(sent(key));
-        nowMs += ProducerHistory.KEY_MS;
-        notSent(key).isDuplicateOf(first);
-        assertEquals(Kind.BODY_CHANGED, notSent(key, "other").refusal());
-        nowMs++;
-        stored(sent(key));
-    }
-
-    @Test
-    void theSameKeyWaitsForTheOneThatIsUnderWay() {
-        Producer key = Producer.idempotencyKey("k");
-        Try first = sent(key);
-        Try second = notSent(key);
-        Try third = notSent(key);
-        first.append.fail(Problem.unavailable(Problem.Stored.NO, "refused"));
-        assertSame(second.append, next());
-        assertNull(next());
-        stored(second);
-        assertNull(next());
-        third.isDuplicateOf(second);
-    }
-
-    @Test
-    void overTheLimitKeysAreRefusedUntilOldOnesAreForgotten() {
-        Try first = stored(sent(Producer.idempotencyKey("k0")));
-        nowMs += 1_000;
-        stored(sent(Producer.idempotencyKey("k1")));
-        sent(Producer.idempotencyKey("k2"));
-        Problem refused = notSent(Producer.idempotencyKey("k3")).problem();
-        assertEquals(Kind.TOO_MANY_KEYS, refused.kind());
-        assertTrue(table.wasFull(), "it is counted");
-        assertFalse(table.wasFull(), "once");
-        assertTrue(refused.kind().retryable());
-        notSent(Producer.idempotencyKey("k0")).isDuplicateOf(first);
-        nowMs += ProducerHistory.KEY_MS - 999;
-        sent(Producer.idempotencyKey("k3"));
-    }
-
-    @Test
     void untilTheHistoryIsKnownEverythingWaits() {
-        ProducerTable cold = new ProducerTable(new ProducerHistory(10, 10), LIMITS);
+        ProducerTable cold = new ProducerTable(new ProducerHistory(10), LIMITS);
         assertFalse(cold.wantsHistory(0));
         Try known = tried(producer(0, 4), "4");
         Try next = tried(producer(0, 5), "5");
@@ -398,7 +356,7 @@ class ProducerTableTest {
     @Test
     void theHistoryIsWaitedForAsLongAsAStripeIs() {
         KeeperLimits limits = new KeeperLimits(100, 1_000, 6, 1_000, 1_000, 60_000, 5_000, 1_000, 0, false);
-        ProducerTable cold = new ProducerTable(new ProducerHistory(10, 10), limits);
+        ProducerTable cold = new ProducerTable(new ProducerHistory(10), limits);
         Try waits = tried(producer(0, 0), "0");
         assertFalse(cold.admit(waits.append, nowMs));
         cold.restoring();

@@ -1,0 +1,61 @@
+package dev.tidemark.cli.append;
+
+import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.client.wire.JsonText;
+import dev.tidemark.event.EventKey;
+import dev.tidemark.event.filter.KeyPath;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.json.JsonScanner;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the idempotency key of each line: at the path of {@code --key-field}, or in its envelope. One thread. */
+final class LineKeys {
+    static final String OPTION = "--key-field";
+
+    private final KeyPath path;
+    private final boolean isInEnvelope;
+
+    private LineKeys(KeyPath path, boolean isInEnvelope) {
+        this.path = path;
+        this.isInEnvelope = isInEnvelope;
+    }
+
+    static LineKeys ofEnvelopes() {
+        return new LineKeys(KeyPath.parse("@." + EventKey.NAME), true);
+    }
+
+    /** @throws CommandFailure if the text is no path into a line */
+    static LineKeys at(String text) {
+        try {
+            KeyPath path = KeyPath.parse("path", text);
+            if (path.isHeader()) {
+                throw Problem.badRequest("a header is the same for all lines; give a path such as @.id");
+            }
+            return new LineKeys(path, false);
+        } catch (Problem e) {
+            throw CommandFailure.usage(OPTION + ": " + e.detail());
+        }
+    }
+
+    /** The line with its key, if it has one. Null if it needs a key and has no valid one. */
+    Batch.@Nullable Line of(Batch.Line line) {
+        byte[] bytes = line.bytes();
+        boolean isJson = new JsonScanner(bytes).isOneValue(0, bytes.length);
+        String key = isJson ? path.textIn(bytes) : null;
+        if (isInEnvelope) {
+            return key == null ? line : line.withKey(new byte[0]);
+        }
+        return key == null || !EventKey.isValid(key)
+                ? null
+                : line.withKey(
+                        ("\"" + EventKey.NAME + "\":" + JsonText.quote(key) + ",").getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** The reason why {@link #of} has returned null. */
+    String refusal(long number) {
+        return "line " + number + " has no key at " + Problem.quote(path.text()) + " (" + OPTION
+                + "): it must be JSON with a number, or a string of 1 to " + EventKey.LENGTH_MAX
+                + " printable ASCII characters";
+    }
+}
