@@ -32,6 +32,7 @@ public final class Calls {
     private final List<String> events;
     private final TidemarkClient tidemark;
     private final ThreadLocal<Jedis> jedis;
+    private long keys;
 
     private record Load(String job, int callers, String prefix, int streams, int seconds) {}
 
@@ -65,6 +66,11 @@ public final class Calls {
         }
         if (load.job().equals("send")) {
             int calls = repeat(load, (stream, event) -> producer(stream).send(NewEvent.json(event)));
+            tidemark.flush();
+            return calls;
+        }
+        if (load.job().equals("keyed-send")) {
+            int calls = repeat(load, (stream, event) -> producer(stream).send(NewEvent.json(event).withKey("java-" + keys++)));
             tidemark.flush();
             return calls;
         }

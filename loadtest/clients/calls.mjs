@@ -23,6 +23,11 @@ function append(stream) {
 }
 
 /** @param {string} stream */
+function keyedAppend(stream) {
+  return tidemark.append(stream, events[sent++ % events.length], { url, idempotencyKey: `js-${sent}` });
+}
+
+/** @param {string} stream */
 async function tail(stream) {
   const newest = redis
     ? (await redis.xrevrange(stream, '+', '-', 'COUNT', 10)).map((/** @type {[string, string[]]} */ [, fields]) => JSON.parse(fields[1]))
@@ -42,7 +47,7 @@ for await (const line of createInterface({ input: stdin })) {
     await worker.close();
   } else {
     await Promise.all(Array.from({ length: Number(callers) }, async () => {
-      while (performance.now() < until) await (job === 'tail' ? tail : append)(prefix + (calls++ % Number(streams)));
+      while (performance.now() < until) await (job === 'tail' ? tail : job === 'append' ? append : keyedAppend)(prefix + (calls++ % Number(streams)));
     }));
   }
   console.log(`${calls}`);

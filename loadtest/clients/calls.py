@@ -12,6 +12,7 @@ from pathlib import Path
 
 library, port, samples = sys.argv[1:]
 events = itertools.cycle([json.loads(line) for line in Path(samples).read_bytes().splitlines()])
+keys = itertools.count()
 encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 
@@ -32,6 +33,9 @@ class Tidemark:
 
     def send(self, stream):
         self.blocking.send(stream, next(events))
+
+    def keyed_send(self, stream):
+        self.blocking.send(stream, next(events), idempotency_key=f"python-{next(keys)}")
 
     def flush(self):
         self.blocking.flush()
@@ -83,11 +87,11 @@ def perform(job, callers, streams, seconds):
     if callers > 1:
         loop.run_until_complete(asyncio.gather(*(loop.create_task(caller()) for _ in range(callers))))
         return calls
-    call = getattr(side, job)
+    call = getattr(side, job.replace("-", "_"))
     while time.perf_counter() < until:
         call(next(names))
         calls += 1
-    if job == "send":
+    if job.endswith("send"):
         side.flush()
     return calls
 

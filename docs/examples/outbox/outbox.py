@@ -9,7 +9,7 @@ import psycopg
 
 import tidemark
 
-client = tidemark.Client("http://127.0.0.1:8440", retry_for=3600)
+client = tidemark.Client("http://127.0.0.1:8440", retry_for=600)
 db = psycopg.connect(autocommit=True)  # by PGHOST, PGUSER and PGDATABASE
 
 

@@ -152,6 +152,7 @@ export async function misspeltOptionsAreNamed(library, stream, { direct }) {
     append: [stream, 1], appendAll: [stream, [1]], appendMany: [[{ stream, data: 1 }]], finish: [stream, 'done'], tail: [stream, 1],
     tails: [{ prefix: stream }, 1], read: [stream], follow: [stream, () => {}], followMany: [], consume: [stream, 'g', () => {}], group: [stream, 'g'],
     listStreams: [], settings: [stream], configure: [stream, {}], erase: [stream, 'a'], eraseBefore: [stream, 'a'], deleteStream: [stream],
+    counts: [stream], followBatches: [stream, () => {}], consumeBatches: [stream, 'g', () => {}],
   };
   same(Object.keys(library).filter(name => !ofServer[name]), ['Postponement', 'Rejection', 'bytesOf', 'renewToken']);
   const calls = [

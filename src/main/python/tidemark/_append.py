@@ -1,7 +1,6 @@
 """One call that appends, from its arguments to its outcome."""
 
 import functools
-
 import time
 from collections.abc import Iterable, Mapping
 from datetime import timedelta

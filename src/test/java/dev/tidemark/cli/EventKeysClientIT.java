@@ -68,7 +68,7 @@ class EventKeysClientIT {
             for (int n = 2; n < sent.size(); n++) {
                 assertEquals(n < 3, sent.get(n).join().duplicate());
             }
-            assertTrue(Api.figure(SERVER.api().get("/metrics").text(), "tidemark_append_seconds_count{ack=\"live\"}")
+            assertTrue(Api.figure(SERVER.api().get("/metrics").text(), "tidemark_append_seconds_count\\{ack=\"live\"}")
                     < 1_000);
             assertEquals(0, producer.seq());
             assertEquals(numbers(2_000), stored("sent"));

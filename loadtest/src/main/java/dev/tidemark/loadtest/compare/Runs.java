@@ -20,6 +20,7 @@ import dev.tidemark.loadtest.compare.fleet.PassingStreams;
 import dev.tidemark.loadtest.compare.groups.GroupRun;
 import dev.tidemark.loadtest.compare.groups.KeyRates;
 import dev.tidemark.loadtest.compare.groups.LaterRun;
+import dev.tidemark.loadtest.compare.keys.KeysRun;
 import dev.tidemark.loadtest.compare.measure.CompareOptions;
 import dev.tidemark.loadtest.compare.measure.CrowdOptions;
 import dev.tidemark.loadtest.compare.server.AccessRun;
@@ -124,6 +125,18 @@ final class Runs {
                             headed("Summaries", (options, head) -> new SummariesRun(options).run(head)),
                             "newest_by beside NATS, counts of --events flights beside DuckDB, and searches backwards, in turns")
                     .defaults("--seconds 3")
+                    .fixed("--payloads flights"),
+            new Run(
+                            "keys",
+                            headed("Idempotency keys", (options, head) -> new KeysRun(options).rates(head)),
+                            "batches with a key for each event, beside plain ones and NATS, in turns")
+                    .defaults("--seconds 3")
+                    .fixed("--payloads flights"),
+            new Run(
+                            "steady-keys",
+                            headed("Steady keys", (options, head) -> new KeysRun(options).steady(head)),
+                            "3,000 new idempotency keys a second with 1 GiB of heap, and their memory")
+                    .defaults("--seconds 1200")
                     .fixed("--payloads flights"),
             new Run(
                             "groups",

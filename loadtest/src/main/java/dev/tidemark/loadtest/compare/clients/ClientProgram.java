@@ -14,7 +14,8 @@ import java.util.Locale;
  */
 final class ClientProgram implements AutoCloseable {
     /**
-     * @param job {@code append}, {@code tail}, {@code send}, {@code work}, or {@code take} for a worker whose handler does nothing
+     * @param job {@code append}, {@code tail}, {@code send}, {@code work}, or {@code take} for a worker whose handler does nothing. With
+     *     {@code keyed-} in front, each event has an idempotency key
      * @param prefix of the streams' names, which end in a number from 0
      */
     record Load(String job, int callers, String prefix, int streams) {}

@@ -30,6 +30,8 @@ public final class ClientsRun {
     private static final int FIRST_SECONDS = 10;
     private static final Load APPEND = new Load("append", 1, "one", 1);
     private static final Load SEND = new Load("send", 1, "one", 1);
+    private static final String KEYED = "keyed-";
+    private static final Load KEYED_SEND = new Load(KEYED + "send", 1, "keyed", 1);
     private static final Load WORK = new Load("work", 16, "jobs", 1);
     private static final Load TAIL = new Load("tail", 1, "one", 1);
     private static final Load TAKE = new Load("take", 1, "jobs", 1);
@@ -44,6 +46,7 @@ public final class ClientsRun {
                     "java-first",
                     "Java, 64 threads, 1,000 streams, first ten seconds",
                     new Load("append", 64, "many", 1_000)),
+            new Row("java-keys", "Java, one thread with `send` and keys", KEYED_SEND),
             new Row("java-workers", "Java, 16 handlers of 50 ms", WORK),
             new Row("js-one", "JavaScript, one caller", APPEND),
             new Row("js-tail", "JavaScript, one caller, tail of 10", TAIL),
@@ -54,6 +57,7 @@ public final class ClientsRun {
                     "js-first",
                     "JavaScript, 200 callers, 1,000 streams, first ten seconds",
                     new Load("append", 200, "many", 1_000)),
+            new Row("js-keys", "JavaScript, 200 callers with keys", new Load(KEYED + "append", 200, "keyed", 1)),
             new Row("js-workers", "JavaScript, 16 handlers of 50 ms", WORK),
             new Row("python-one", "Python, one caller", APPEND),
             new Row("python-tail", "Python, one caller, tail of 10", TAIL),
@@ -63,6 +67,7 @@ public final class ClientsRun {
                     "python-first",
                     "Python, 200 tasks, 1,000 streams, first ten seconds",
                     new Load("append", 200, "many", 1_000)),
+            new Row("python-keys", "Python, one thread with `send` and keys", KEYED_SEND),
             new Row("python-workers", "Python, 16 handlers of 50 ms", WORK));
 
     /** The words of {@code --rows}. */
@@ -187,6 +192,10 @@ public final class ClientsRun {
     private List<Caller> beside(String language, Load load) {
         if (load.equals(WORK)) {
             return List.of(new Caller("one handler", Library.OURS, new Load(WORK.job(), 1, WORK.prefix(), 1)));
+        }
+        if (load.job().startsWith(KEYED)) {
+            Load plain = new Load(load.job().substring(KEYED.length()), load.callers(), "one", load.streams());
+            return List.of(new Caller("the same without keys", Library.OURS, plain));
         }
         if (load.equals(SEND)) {
             return List.of(
