@@ -27,7 +27,6 @@ import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.ingest.StreamIngest;
 import dev.tidemark.keeper.AdoptedStreams;
-import dev.tidemark.keeper.ArchivedKeys;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.MemberDirectory;
@@ -421,7 +420,7 @@ public final class Shard {
         Workers keyReaders = storage.tierWorkers(ReadPools.reads(vertx));
         return storage.deploy(deployed)
                 .compose(running -> keepers.start(
-                        storage.archived(), ArchivedKeys.of(storage::reader, keyReaders), storage.durability()))
+                        storage.archived(), new ArchivedKeyScan(storage::reader, keyReaders), storage.durability()))
                 .compose(running -> vertx.deployVerticle(retention, new DeploymentOptions()))
                 .onSuccess(deployed::accept)
                 .compose(running -> sources.deploy(adoption, deployed))

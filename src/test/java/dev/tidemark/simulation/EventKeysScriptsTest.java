@@ -118,7 +118,7 @@ class EventKeysScriptsTest {
 
     @Test
     void aStreamThatWakesForEachKeyWritesNoCheckpointForIt() throws Exception {
-        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS + " memory.idle_after=1s", s -> {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.YOUNG, s -> {
             s.create("s", Map.of());
             fill(s, 0, 10_000);
             s.runUntil("it is idle", () -> s.kept("s").isIdle());
