@@ -67,7 +67,9 @@ class EventKeysScriptsTest {
             assertEquals(first.ids().subList(10, 30), grown.ids().subList(0, 20));
             assertEquals(grown.ids().get(20), grown.first());
 
-            s.run(120_000);
+            if (settings.equals("{}")) {
+                s.awaitIdle("s");
+            }
             assertEquals(0, send(s, "s", 0, 40).count());
             s.assertWhole(
                     "s", IntStream.range(0, 40).mapToObj(Integer::toString).toList());
@@ -117,16 +119,20 @@ class EventKeysScriptsTest {
     }
 
     @Test
-    void aStreamThatWakesForEachKeyWritesNoCheckpointForIt() throws Exception {
-        ShardScene.play(Plan.Kind.SERVER, ShardScene.YOUNG, s -> {
+    void aStreamThatIsOpenedForEachKeyWritesNoCheckpointForIt() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
             s.create("s", Map.of());
             fill(s, 0, 10_000);
-            s.runUntil("it is idle", () -> s.kept("s").isIdle());
+            s.fold("s");
+            s.stopAndStart();
+            assertTrue(knows(s, 0));
             long before = ErasingScriptsTest.seam(s).archiveBytes();
             for (int row = 10_000; row < 10_005; row++) {
                 assertEquals(1, send(s, "s", 9_990, row + 1).count());
-                s.runUntil("it is idle", () -> s.kept("s").isIdle());
+                s.fold("s");
+                s.stopAndStart();
             }
+            assertTrue(knows(s, 9_000));
             long grown = ErasingScriptsTest.seam(s).archiveBytes() - before;
             assertTrue(grown < 100_000, grown + " bytes");
         });
