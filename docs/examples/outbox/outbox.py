@@ -47,7 +47,7 @@ def relay() -> None:
             continue
         events = defaultdict(list)
         for row, stream, event in rows:
-            events[stream].append({"row": row, **event})
+            events[stream].append({**event, "row": row})
         client.append_many(events, idempotency_key=lambda event: event["row"])
         db.execute("delete from outbox where id = any(%s)", ([row for row, _, _ in rows],))
 

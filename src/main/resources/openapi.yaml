@@ -2306,7 +2306,7 @@ components:
           format: int64
         idempotency_key:
           description: The event is skipped if the stream knows this key. Not with a condition, producer headers or `Idempotency-Key`.
-          type: [string, 'null']
+          type: [string, integer, 'null']
           minLength: 1
           maxLength: 255
           pattern: '^[ -~]+$'
@@ -2341,7 +2341,7 @@ components:
           format: int64
         idempotency_key:
           description: The event is skipped if the stream knows this key. Not with a condition, producer headers or `Idempotency-Key`.
-          type: [string, 'null']
+          type: [string, integer, 'null']
           minLength: 1
           maxLength: 255
           pattern: '^[ -~]+$'

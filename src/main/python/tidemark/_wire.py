@@ -118,7 +118,7 @@ def checked_key(key: object, what: str) -> str:
     """An idempotency key as it is sent. A whole number or a UUID counts as its text."""
     text = str(key) if isinstance(key, UUID) or type(key) is int else key
     if not (isinstance(text, str) and 0 < len(text) <= 255 and text.isascii() and text.isprintable() and text.strip()):
-        raise ValueError(f"{what} must be a str of 1 to 255 printable ASCII characters, not {key!r}")
+        raise ValueError(f"{what} must be an int, a UUID or 1 to 255 printable ASCII characters, not {key!r}")
     return text
 
 

@@ -15,10 +15,8 @@ const FINISH_OPTIONS = APPEND_OPTIONS.filter(option => option !== 'finish');
 
 /** @type {typeof Api.append} */
 export function append(stream, value, given) {
-  return store(stream, given, options => {
-    if (typeof options.idempotencyKey === 'function') options.idempotencyKey = checkedKey(options.idempotencyKey(value), "the result of 'idempotencyKey'");
-    return payloadOfOne(value, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders));
-  });
+  if (typeof given?.idempotencyKey === 'function') return appendAll(stream, [value], given);
+  return store(stream, given, options => payloadOfOne(value, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders)));
 }
 
 /** @type {typeof Api.appendAll} */

@@ -94,7 +94,7 @@ export function withKeys(payload, keys) {
 export function checkedKey(key, what) {
   if (typeof key === 'bigint' || Number.isSafeInteger(key)) return `${key}`;
   if (typeof key === 'string' && /^[ -~]{1,255}$/.test(key) && key.trim()) return key;
-  throw unusable(`${what} must be a string of 1 to 255 printable ASCII characters`);
+  throw unusable(`${what} must be a string of 1 to 255 printable ASCII characters; a function may also return a whole number`);
 }
 
 /**

@@ -123,6 +123,7 @@ public final class NewEvent {
     }
 
     static String checkedKey(String key) {
+        Objects.requireNonNull(key, "the idempotency key is null");
         if (key.length() > KEY_LENGTH_MAX || key.isBlank() || !key.chars().allMatch(c -> c >= ' ' && c <= '~')) {
             throw new IllegalArgumentException("an idempotency key has 1 to 255 printable ASCII characters");
         }

@@ -8,6 +8,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.ProducerHistory;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -213,12 +214,12 @@ final class ProducerCheckpoints {
                 keysByStripe.computeIfAbsent(stripe, first -> new ArrayList<>()).add(request);
             }
         };
-        long fresh = found.stream().filter(one -> one.request.isKey()).count();
-        if (keys > fresh && fresh < StoredRequest.NEWEST_KEYS) {
+        if (keys > found.stream().filter(one -> one.request.isKey()).count()) {
             archive.producers().forEach((stripe, requests) -> requests.forEach(one -> collect.accept(stripe, one)));
         }
         found.forEach(one -> collect.accept(one.stripe, one.request));
-        // The keys are in the order of the archive, so the newest are the last.
+        // With an acceptance window, the archive's order isn't that of arrival.
+        keysByStripe.values().forEach(its -> its.sort(Comparator.comparingLong(StoredRequest::storedMs)));
         keysByStripe.replaceAll(
                 (stripe, its) -> its.subList(Math.max(0, its.size() - StoredRequest.NEWEST_KEYS), its.size()));
         keysByStripe.keySet().forEach(this::of);

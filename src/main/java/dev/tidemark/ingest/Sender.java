@@ -57,6 +57,7 @@ public record Sender(@Nullable String name, boolean onlyAppends) {
                 Problem.badParameter(
                         header,
                         "an envelope with " + EventKey.NAME + " doesn't go with the header " + header
+                                + (header.startsWith("If-") ? ", which sets a condition" : "")
                                 + "; leave out one of them"),
                 keyed.line());
     }

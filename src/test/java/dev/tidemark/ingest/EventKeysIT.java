@@ -11,6 +11,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -95,11 +96,22 @@ class EventKeysIT {
     }
 
     @Test
+    void aNumberAndAPaddedStringAreTheKeyOfTheirText() {
+        KeyChecks checks = new KeyChecks(SERVER.api(), "padded");
+        List<String> lines = Stream.of("17", "\"17\"", "\" 17  \"")
+                .map(key -> "{\"data\":1,\"idempotency_key\":" + key + "}")
+                .toList();
+        KeyChecks.assertCounts(1, 2, checks.send(lines).json());
+    }
+
+    @Test
     void aWrongKeyIsNamedWithItsLine() {
         KeyChecks checks = new KeyChecks(SERVER.api(), "wrong");
         for (String key : List.of(
                 "\"\"",
-                "17",
+                "\" \"",
+                "1.5",
+                "true",
                 "\"é\"",
                 "\"a\\tb\"",
                 "{}",

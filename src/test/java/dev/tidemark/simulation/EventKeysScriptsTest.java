@@ -163,6 +163,43 @@ class EventKeysScriptsTest {
     }
 
     @Test
+    void aQuietStreamKeepsItsKeysWhileAnotherFillsTheMemory() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS + " memory.max=4MiB", s -> {
+            s.create("s", Map.of());
+            s.create("busy", Map.of());
+            fill(s, 0, 2_000);
+            s.run(60 * MINUTE);
+            assertThrows(
+                    Problem.class, () -> IntStream.range(0, 500).forEach(n -> send(s, "busy", 200 * n, 200 * n + 200)));
+            s.run(2 * MINUTE);
+
+            assertEquals(1, send(s, "s", 1_800, 2_001).count());
+            for (int from = 0; from < 2_000; from += 200) {
+                assertEquals(0, send(s, "s", from, from + 200).count());
+            }
+        });
+    }
+
+    @Test
+    void theNewestKeysAreThoseThatArrivedLast() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+            s.create("s", Map.of("acceptance_window", "1m"));
+            long claimedMs = s.world.time.wallMs();
+            s.eventTimeMs = claimedMs;
+            fill(s, 0, 10_000);
+            s.run(20_000);
+            s.eventTimeMs = claimedMs - 5_000;
+            fill(s, 10_000, 42_000);
+            s.run(2 * MINUTE);
+            s.fold("s");
+
+            pause(s, DAY);
+            assertTrue(knows(s, 41_999));
+            assertTrue(knows(s, 32_000));
+        });
+    }
+
+    @Test
     void aServerWithTooLittleMemoryForTheStoredKeysRefusesInsteadOfForgetting() throws Exception {
         ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
             s.create("s", Map.of());

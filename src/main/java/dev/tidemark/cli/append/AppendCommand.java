@@ -106,7 +106,7 @@ public final class AppendCommand extends StreamCommand {
             names = LineKeys.OPTION,
             paramLabel = "PATH",
             description =
-                    "Take each line's idempotency key from this field, such as @.id. A line whose key the stream knows is skipped.")
+                    "Take each line's idempotency key from this field, such as @.id. A line whose key the stream knows is skipped. It knows each key for 15 minutes, and its newest 10,000 for a week.")
     private @Nullable String keyField;
 
     @Mixin

@@ -363,7 +363,8 @@ public final class AppendRun {
 
     /** A line that isn't JSON, as text; null if it is left out. */
     private Batch.@Nullable Line asText(Batch.Line bad) {
-        if (rules.badLines() == BadLines.text && !bad.isText()) {
+        // As text, a line would lose its key, and each run would store it again.
+        if (rules.badLines() == BadLines.text && !bad.isText() && !bad.hasKey()) {
             return bad.asText();
         }
         done = done.plusSkipped();

@@ -46,7 +46,7 @@ final class LineKeys {
         if (isInEnvelope) {
             return key == null ? line : line.withKey(new byte[0]);
         }
-        return key == null || !EventKey.isValid(key)
+        return key == null || key.isBlank() || !EventKey.isValid(key)
                 ? null
                 : line.withKey(
                         ("\"" + EventKey.NAME + "\":" + JsonText.quote(key) + ",").getBytes(StandardCharsets.US_ASCII));

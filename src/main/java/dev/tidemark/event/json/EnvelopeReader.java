@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EnvelopeReader {
     private static final String TEXT_PLAIN = "text/plain";
+    private static final Pattern WHOLE_NUMBER = Pattern.compile("-?[0-9]+");
 
     /** The keys of an envelope. */
     private enum Key {
@@ -171,15 +173,23 @@ public final class EnvelopeReader {
         if (span == null) {
             return event;
         }
-        String text = string(Key.IDEMPOTENCY_KEY, span);
-        if (!EventKey.isValid(text)) {
-            throw new MalformedBody(
-                    span.from,
-                    EventKey.NAME + " is '" + Problem.quote(text) + "'; allowed are 1 to " + EventKey.LENGTH_MAX
+        boolean isString = bytes[span.from] == '"';
+        String sent = isString
+                ? text(span.from, span.to)
+                : new String(bytes, span.from, span.to - span.from, StandardCharsets.UTF_8);
+        // The header loses the spaces around its value too.
+        String text = sent.strip();
+        if (!EventKey.isValid(sent)
+                || text.isEmpty()
+                || !(isString || WHOLE_NUMBER.matcher(sent).matches())) {
+            throw new Problem(
+                    Problem.Kind.BAD_BODY,
+                    EventKey.NAME + " is '" + Problem.quote(sent)
+                            + "'; allowed are a whole number, or a string of 1 to " + EventKey.LENGTH_MAX
                             + " printable ASCII characters");
         }
         if (event.importId() != null) {
-            throw new MalformedBody(span.from, "an envelope with an id takes no " + EventKey.NAME);
+            throw new Problem(Problem.Kind.BAD_BODY, "an envelope with an id takes no " + EventKey.NAME);
         }
         hashes = hashes == null ? new EventKey.Hashes() : hashes;
         return event.withKey(new EventKey(text, hashes.of(event)));

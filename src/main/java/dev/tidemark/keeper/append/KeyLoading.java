@@ -70,6 +70,8 @@ final class KeyLoading {
                     newest.sort(Comparator.comparingLong(StoredRequest::storedMs)
                             .thenComparingLong(request -> request.ids().firstNumber()));
                     newest.forEach(request -> keys.restore(request, digest));
+                    keys.expire(context.nowMs(), StoredRequest.NEWEST_KEYS);
+                    count();
                     return keys;
                 })
                 .onFailure(failure -> {
@@ -84,15 +86,20 @@ final class KeyLoading {
 
     private boolean take(List<StoredRequest> archived, long recentMs) {
         List<StoredRequest> its = archived.stream().filter(StoredRequest::isKey).toList();
-        lacksRecent |= its.size() >= StoredRequest.NEWEST_KEYS && its.get(0).storedMs() >= recentMs;
+        lacksRecent |= its.stream().filter(key -> key.storedMs() >= recentMs).count() >= StoredRequest.NEWEST_KEYS;
         return newest.addAll(its);
     }
 
-    /** Runs on a worker. The keys may be too many for a server that has less memory than the one that stored them. */
+    /** Runs on a worker. */
     private void addRecent(StoredRequest request) {
         keys.restore(request, digest);
+        count();
+    }
+
+    /** The keys may be too many, because other streams have taken the room, or this server has less than the one that stored them. */
+    private void count() {
         long more = keys.bytes() - countedBytes;
-        if (more > 0) {
+        if (more != 0) {
             budget.changed(more);
             countedBytes += more;
             if (budget.left() < 0) {

@@ -71,6 +71,9 @@ final class KeyedAppends {
     /** Earliest monotonic time for the next attempt to load the keys. */
     private long loadAtNs = Long.MIN_VALUE;
 
+    /** The time since which this object has seen no pause of 15 minutes between two keys. */
+    private long busySinceMs = Long.MAX_VALUE;
+
     /** The bytes that are counted in the budget. */
     private long countedBytes;
 
@@ -201,7 +204,10 @@ final class KeyedAppends {
             } else if (entry == KnownKeys.NONE && earlier == null) {
                 claim.store(event, key);
             } else {
-                append.fail(Refusals.eventChanged(request.producer().withKey(sent), event.line()));
+                append.fail(Refusals.eventChanged(
+                        request.producer().withKey(sent),
+                        event.line(),
+                        earlier == null ? null : claim.fresh.get(earlier).line()));
                 return null;
             }
         }
@@ -284,8 +290,12 @@ final class KeyedAppends {
         append.fail(Refusals.tooManyKeys(budget.quota(), storedBefore(append)));
     }
 
+    /** A writer that comes back after a pause may repeat old keys. So a stream gives these up only after it has been busy for a while. */
     private void forgetOld(KnownKeys keys) {
-        keys.expire(context.nowMs(), budget.isShort() ? FEW_KEYS : StoredRequest.NEWEST_KEYS);
+        long nowMs = context.nowMs();
+        long recentMs = nowMs - StoredRequest.KEY_MS;
+        busySinceMs = keys.isOlderThan(recentMs) ? nowMs : Math.min(busySinceMs, nowMs);
+        keys.expire(nowMs, busySinceMs < recentMs && budget.isShort() ? FEW_KEYS : StoredRequest.NEWEST_KEYS);
         count();
     }
 

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.event.id.Problem.Stored;
 import dev.tidemark.livelog.LiveLogException;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the error responses to appends. Each has a message for people, and fields for programs, such as {@code stored}
@@ -108,11 +109,13 @@ public final class Refusals {
                 .with("stored", Stored.NO.text());
     }
 
-    static Problem eventChanged(Producer key, int line) {
+    /** @param earlier the line of the same request that has the key too; null if the key is stored */
+    static Problem eventChanged(Producer key, int line, @Nullable Integer earlier) {
         return new Problem(
                         Kind.BODY_CHANGED,
                         "line " + line + ": idempotency key '" + Problem.quote(key.sentId())
-                                + "' stands for another payload, content type, time or headers; a repetition must be the same")
+                                + (earlier == null ? "' was stored" : "' is also on line " + earlier + ",")
+                                + " with another payload, content type, time or headers; a repetition must have the same bytes")
                 .with("line", line)
                 .with("stored", Stored.NO.text());
     }
