@@ -2206,7 +2206,7 @@ components:
         skipped:
           description: With `duplicates` and `ids=true`, their indexes in `ids`. They have the ids under which they were stored before.
           type: array
-          items: {type: integer}
+          items: {type: integer, format: int64}
         first: {$ref: '#/components/schemas/EventId'}
         last: {$ref: '#/components/schemas/EventId'}
         cursor:
@@ -2257,7 +2257,7 @@ components:
         duplicates: {type: integer, format: int64}
         skipped:
           type: array
-          items: {type: integer}
+          items: {type: integer, format: int64}
         first: {$ref: '#/components/schemas/EventId'}
         last: {$ref: '#/components/schemas/EventId'}
         cursor: {$ref: '#/components/schemas/Cursor'}

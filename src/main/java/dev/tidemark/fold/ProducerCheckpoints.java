@@ -38,6 +38,9 @@ final class ProducerCheckpoints {
     /** The same for each idempotency key. It is lower, because each stream that wakes reads these events. */
     static final int EVENTS_PER_KEY = 4;
 
+    /** So many keys cost a checkpoint less than it costs to count the events since the last one. */
+    private static final int FEW_KEYS = 50;
+
     /** The value of {@link #events} if the last checkpoint's position is unknown: large, but safe to add to. */
     private static final long UNKNOWN = Long.MAX_VALUE / 2;
 
@@ -104,8 +107,7 @@ final class ProducerCheckpoints {
             keys += requests.stream().filter(StoredRequest::isKey).count();
         });
         slicesSince = 0;
-        if (keys > 0) {
-            // Keys make a checkpoint too large to write one whenever the stream wakes.
+        if (keys > FEW_KEYS) { // Keys make a checkpoint too large to write one whenever the stream wakes.
             events = Math.max(
                     0,
                     archive.eventsThrough(archive.readableThrough()) - archive.eventsThrough(archive.producersFrom()));

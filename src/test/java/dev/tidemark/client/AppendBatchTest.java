@@ -42,7 +42,9 @@ class AppendBatchTest {
             TIMED_EVENTS 1 1; EVENTS 31 1; EVENTS 1 1       |      99 | 2 |   32 |      2 | true
             EVENTS 1 1; TIMED_EVENTS 1 1; EVENTS 31 1       |      99 | 2 |    2 |      2 | true
             EVENTS 1 1; EVENTS 31 1; TIMED_EVENTS 1 1       |      99 | 2 |   32 |      2 | true
-            EVENTS 1 1 key; EVENTS 1 1                      |      99 | 1 |    1 |      1 | false
+            EVENTS 1 1 key; EVENTS 1 1                      |      99 | 1 |    1 |     23 | true
+            EVENTS 1 1 key; EVENTS 1 1 key; EVENTS 2 1 key  |      99 | 2 |    2 |     46 | true
+            EVENTS 2 1 key; EVENTS 1 1 key                  |      99 | 1 |    2 |      1 | false
             EVENTS 1 1; EVENTS 1 1 key                      |      99 | 1 |    1 |      1 | true
             EVENTS 1 1 condition; EVENTS 1 1                |      99 | 1 |    1 |      1 | false
             EVENTS 1 1; EVENTS 1 1 condition                |      99 | 1 |    1 |      1 | true

@@ -180,7 +180,7 @@ final class KnownKeys {
         chunk[at + HIGH] = key.high();
         chunk[at + LOW] = key.low();
         chunk[at + FIRST_ID] = ids.firstNumber();
-        chunk[at + TIME_AND_NEXT] = (request.storedMs() + 999) / 1_000 << 32;
+        chunk[at + TIME_AND_NEXT] = ((request.storedMs() + 999) / 1_000) << 32;
         chunk[at + FACTS] = (shortened(request.body()) << 24) | (isOneRun ? ids.count() << 8 : 0) | holder;
         link(entry);
         hasOwned |= request.producer().isOwned();
@@ -270,7 +270,7 @@ final class KnownKeys {
         long[] chunk = chunks.get(chunkIndex(entry));
         int at = offset(entry);
         int bucket = bucketOf(chunk[at + HIGH], chunk[at + LOW]);
-        chunk[at + TIME_AND_NEXT] = (chunk[at + TIME_AND_NEXT] >>> 32 << 32) | Integer.toUnsignedLong(buckets[bucket]);
+        chunk[at + TIME_AND_NEXT] = (chunk[at + TIME_AND_NEXT] & (-1L << 32)) | Integer.toUnsignedLong(buckets[bucket]);
         buckets[bucket] = (int) entry;
     }
 
