@@ -173,9 +173,14 @@ public final class KeysRun {
             return head
                     + String.format(
                             Locale.ROOT,
-                            "\n%,d new keys a second for %,d s got no refusal. The slowest batch took %.0f ms.\n\n"
-                                    + "The server then knew %,d keys, with %.1f B of `memory.max` for each, and had %,d MiB of live objects.\n\n"
-                                    + "After a kill, it recognized the oldest batch that was tried within %.1f s.\n",
+                            """
+
+                            %,d new keys a second for %,d s got no refusal. The slowest batch took %.0f ms.
+
+                            The server then knew %,d keys, with %.1f B of `memory.max` for each, and had %,d MiB of live objects.
+
+                            After a kill, it recognized the oldest batch that was tried within %.1f s.
+                            """,
                             STEADY_KEYS_A_SECOND,
                             options.times().seconds(),
                             slowestNs / 1e6,
