@@ -25,6 +25,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Producer;
+import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
@@ -48,6 +49,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -438,9 +440,9 @@ class TierIT {
         assertEquals(2, segments());
         ProducerHistory history = ProducerHistory.ofStripe(1);
         history.rememberAll(archive.producers().get(0));
-        history.expire(archive.watermark().ms());
-        assertEquals(
-                Set.copyOf(history.all()), Set.copyOf(newest("new").producers().get(0)));
+        Set<StoredRequest> expected = new HashSet<>(history.all());
+        archive.producers().get(0).stream().filter(StoredRequest::isKey).forEach(expected::add);
+        assertEquals(expected, Set.copyOf(newest("new").producers().get(0)));
     }
 
     /** The next of five requests a second, in turns of a producer and with a key. */
