@@ -214,7 +214,7 @@ public final class ManyAppends {
 
     static long heapBytes(NewEvent event) {
         EventKey key = event.key();
-        return event.bytes()
+        return (long) event.bytes()
                 + StreamWriter.EVENT_OVERHEAD_BYTES
                 + (key == null
                         ? 0
