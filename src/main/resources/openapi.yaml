@@ -2307,6 +2307,7 @@ components:
         idempotency_key:
           description: The event is skipped if the stream knows this key. Not with a condition, producer headers or `Idempotency-Key`.
           type: [string, integer, 'null']
+          format: int64
           minLength: 1
           maxLength: 255
           pattern: '^[ -~]+$'
@@ -2342,6 +2343,7 @@ components:
         idempotency_key:
           description: The event is skipped if the stream knows this key. Not with a condition, producer headers or `Idempotency-Key`.
           type: [string, integer, 'null']
+          format: int64
           minLength: 1
           maxLength: 255
           pattern: '^[ -~]+$'

@@ -168,7 +168,12 @@ public final class KeysRun {
             server = server.restartAfterKill(start);
             long asked = System.nanoTime();
             try (Http http = server.connect()) {
-                Http.Answer unused = http.expect(200, keyedBatch(batches - known));
+                byte[] oldest = keyedBatch(batches - known);
+                // The server asks for a retry while it loads the keys.
+                while (http.send(keyedBatch(batches - 1)).status() == 503) {
+                    TimeUnit.MILLISECONDS.sleep(100);
+                }
+                Http.Answer unused = http.expect(200, oldest);
             }
             return head
                     + String.format(
