@@ -141,6 +141,7 @@ class SummariesScriptsTest {
             Summaries.Pages damaged = summaries.newest("@.k", null, FALLING);
             assertEquals(1, damaged.gaps().size());
             assertEquals(5_000, damaged.ids().size());
+            assertEquals(summaries.newest("@.k", null, FALLING).ids(), damaged.ids());
 
             DiskImage.flip(file, place, 0);
             assertEquals(
