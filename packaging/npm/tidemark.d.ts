@@ -129,16 +129,16 @@ export interface CountOptions extends PagingOptions {
   buckets?: number | null;
   /** Count only the events that match. */
   filter?: string | null;
-  /** Add the figures of a number, such as `@.ms` or `number(@.price)`. */
+  /** Add the statistics of a number, such as `@.ms` or `number(@.price)`. */
   value?: string | null;
   /** Add a group for each key, such as `@.service`. At most 1,000 keys. */
   by?: string | null;
-  /** Gets the figures so far, about every 5 s of a long scan. */
+  /** Gets the statistics so far, about every 5 s of a long scan. */
   onProgress?: (counts: Counts) => void;
 }
 
 /** `min` and `max` are null if no event has a number. */
-export interface Figures {
+export interface Stats {
   count: number;
   sum: number;
   min: number | null;
@@ -149,7 +149,7 @@ export interface KeyGroup {
   /** Always a text, also for a number. Null for the events without a key. */
   key: string | null;
   events: number;
-  value?: Figures;
+  value?: Stats;
 }
 
 export interface Bucket {
@@ -160,7 +160,7 @@ export interface Bucket {
   exact: boolean;
   /** False if events are missing there, or can't be read now. */
   complete: boolean;
-  value?: Figures;
+  value?: Stats;
   groups?: KeyGroup[];
 }
 

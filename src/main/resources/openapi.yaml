@@ -818,7 +818,7 @@ paths:
         - $ref: '#/components/parameters/filter'
         - name: value
           in: query
-          description: A path such as `@.ms`, or `number(…)`. Adds the figures of the numbers there.
+          description: A path such as `@.ms`, or `number(…)`. Adds the statistics of the numbers there.
           schema: {type: string, minLength: 1, maxLength: 1024}
         - name: by
           in: query
@@ -2661,7 +2661,7 @@ components:
               complete:
                 description: False if events are known to be missing there, or a part couldn't be read. Events that retention has removed are a gap only with `from` and one of `filter`, `value` and `by`.
                 type: boolean
-              value: {$ref: '#/components/schemas/Figures'}
+              value: {$ref: '#/components/schemas/Stats'}
               groups:
                 description: Only with `by`. In the order of their keys.
                 type: array
@@ -2676,9 +2676,9 @@ components:
           description: A string's text, or a number, true or false as it was written. Null for the events without a key.
           type: [string, 'null']
         events: {$ref: '#/components/schemas/Count'}
-        value: {$ref: '#/components/schemas/Figures'}
+        value: {$ref: '#/components/schemas/Stats'}
 
-    Figures:
+    Stats:
       description: Only with `value`. Exact up to 64 digits. `min` and `max` are null if there is no number.
       type: object
       required: [count, sum, min, max]

@@ -2,7 +2,7 @@
 
 from ._async_client import AsyncClient
 from ._client import Client
-from ._counts import Bucket, Counts, Figures, KeyGroup
+from ._counts import Bucket, Counts, KeyGroup, Stats
 from ._errors import (
     AccessDenied,
     ConditionFailed,
@@ -28,7 +28,6 @@ __all__ = [
     "ConditionFailed",
     "Counts",
     "Event",
-    "Figures",
     "Followers",
     "Gap",
     "GapError",
@@ -36,6 +35,7 @@ __all__ = [
     "NotFound",
     "Postponement",
     "Rejection",
+    "Stats",
     "Stream",
     "StreamFinished",
     "StreamReplaced",

@@ -1,4 +1,4 @@
-"""Counts by time. A long scan takes several requests, whose figures are added up."""
+"""Counts by time. A long scan takes several requests, whose statistics are added up."""
 
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -19,7 +19,7 @@ class CountOptions(TypedDict, total=False):
 
 
 @dataclass(frozen=True, slots=True)
-class Figures:
+class Stats:
     """The numbers in some events. `min` and `max` are None if there is none."""
 
     count: int
@@ -33,7 +33,7 @@ class KeyGroup:
     """The events of one key in one bucket."""
 
     events: int
-    value: Figures | None
+    value: Stats | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +47,7 @@ class Bucket:
     """False if the bucket isn't complete, or its number is an estimate."""
     complete: bool
     """False if events are missing there, or can't be read now."""
-    value: Figures | None
+    value: Stats | None
     groups: dict[str | None, KeyGroup]
     """A key is always a text, also for a number. None stands for the events without a key."""
 
@@ -86,31 +86,31 @@ def _counts_of(page: Json) -> Counts:
 
 
 def _bucket_of(fields: Json) -> Bucket:
-    groups = {group["key"]: KeyGroup(group["events"], _figures_in(group)) for group in fields.get("groups", [])}
-    return Bucket(fields["from"], fields["events"], fields["exact"], fields["complete"], _figures_in(fields), groups)
+    groups = {group["key"]: KeyGroup(group["events"], _stats_in(group)) for group in fields.get("groups", [])}
+    return Bucket(fields["from"], fields["events"], fields["exact"], fields["complete"], _stats_in(fields), groups)
 
 
-def _figures_in(fields: Json) -> Figures | None:
+def _stats_in(fields: Json) -> Stats | None:
     value = fields.get("value")
-    return Figures(value["count"], value["sum"], value["min"], value["max"]) if value else None
+    return Stats(value["count"], value["sum"], value["min"], value["max"]) if value else None
 
 
 def _add_buckets(earlier: Bucket, later: Bucket) -> Bucket:
     groups = earlier.groups | later.groups
     for key in earlier.groups.keys() & later.groups.keys():
         one, other = earlier.groups[key], later.groups[key]
-        groups[key] = KeyGroup(one.events + other.events, _add_figures(one.value, other.value))
+        groups[key] = KeyGroup(one.events + other.events, _add_stats(one.value, other.value))
     return Bucket(
         earlier.at,
         earlier.events + later.events,
         earlier.complete and later.exact,
         earlier.complete and later.complete,
-        _add_figures(earlier.value, later.value),
+        _add_stats(earlier.value, later.value),
         {key: groups[key] for key in sorted(groups, key=lambda key: (key is None, key or ""))},
     )
 
 
-def _add_figures(one: Figures | None, other: Figures | None) -> Figures | None:
+def _add_stats(one: Stats | None, other: Stats | None) -> Stats | None:
     if not one or one.min is None or one.max is None:
         return other
     if not other or other.min is None or other.max is None:
@@ -118,4 +118,4 @@ def _add_figures(one: Figures | None, other: Figures | None) -> Figures | None:
     total = one.sum + other.sum
     if isinstance(total, float):
         total = float(Decimal(repr(one.sum)) + Decimal(repr(other.sum)))  # 0.1 and 0.2 make 0.3.
-    return Figures(one.count + other.count, total, min(one.min, other.min), max(one.max, other.max))
+    return Stats(one.count + other.count, total, min(one.min, other.min), max(one.max, other.max))

@@ -39,7 +39,7 @@ def test_the_responses_of_a_long_count_are_added_up(client, stream, api):
     counts = asyncio.run(_counts.counts(Thrice(), stream, {}))
     (bucket,) = counts.buckets
     assert (asked, counts.complete, counts.incomparable) == ([None, 1, 2], True, 3)
-    assert (bucket.events, bucket.value) == (6, tidemark.Figures(3, 0.3, 0.1, 0.1))
+    assert (bucket.events, bucket.value) == (6, tidemark.Stats(3, 0.3, 0.1, 0.1))
     assert [(key, group.events) for key, group in bucket.groups.items()] == [("b", 3), (None, 3)]
 
 

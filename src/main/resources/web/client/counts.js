@@ -39,7 +39,7 @@ function addCounts(earlier, later, isLast) {
   const buckets = earlier.buckets.map((bucket, at) => {
     const { exact, complete, groups } = later.buckets[at];
     return {
-      ...addFigures(bucket, later.buckets[at]),
+      ...addStats(bucket, later.buckets[at]),
       exact: bucket.complete && exact,
       complete: bucket.complete && complete,
       ...groups && { groups: addGroups([...bucket.groups ?? [], ...groups]) },
@@ -60,18 +60,18 @@ function addGroups(groups) {
   const byKey = new Map();
   for (const one of groups) {
     const known = byKey.get(one.key);
-    byKey.set(one.key, known ? addFigures(known, one) : one);
+    byKey.set(one.key, known ? addStats(known, one) : one);
   }
   return [...byKey.values()].sort((one, other) => (one.key !== null && (other.key === null || one.key < other.key) ? -1 : 1));
 }
 
 /**
- * @template {{events: number, value?: Api.Figures}} T
+ * @template {{events: number, value?: Api.Stats}} T
  * @param {T} earlier
  * @param {T} later
  * @returns {T}
  */
-function addFigures(earlier, later) {
+function addStats(earlier, later) {
   const [one, other] = [earlier.value, later.value];
   const value = one?.count && other?.count
     ? {

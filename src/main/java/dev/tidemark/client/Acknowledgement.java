@@ -36,7 +36,7 @@ record Acknowledgement(Appended whole, List<String> ids, Set<Integer> skipped, S
     /** Returns the acknowledgement of {@code count} events from index {@code from}. If the response has no ids, the result has the ids of the whole append. */
     Appended part(int from, int count) {
         if (ids.size() < from + count) {
-            return new Appended(count, whole.first(), whole.last(), whole.cursor(), whole.duplicate());
+            return new Appended(count, whole.first(), whole.last(), whole.cursor(), whole.duplicate(), 0);
         }
         List<String> own = ids.subList(from, from + count);
         List<String> stored = skipped.isEmpty()

@@ -112,7 +112,7 @@ final class AppendBatch {
             // A call with one key counts its events even if it is a duplicate, as it does alone.
             call.appended = call.key == null || own.duplicates() == 0
                     ? own
-                    : new Appended(1, own.first(), own.last(), own.cursor(), true);
+                    : new Appended(1, own.first(), own.last(), own.cursor(), true, 0);
             from += call.events;
         }
     }

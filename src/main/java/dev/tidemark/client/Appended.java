@@ -15,11 +15,6 @@ import dev.tidemark.client.wire.JsonFields;
  */
 public record Appended(long count, String first, String last, String cursor, boolean duplicate, long duplicates) {
 
-    /** An append without keys. */
-    public Appended(long count, String first, String last, String cursor, boolean duplicate) {
-        this(count, first, last, cursor, duplicate, 0);
-    }
-
     static Appended of(JsonFields fields) {
         String first = fields.text("first");
         String last = fields.text("last");

@@ -55,7 +55,7 @@ public final class Count {
     }
 
     /**
-     * Adds the figures of each key, for up to 1,000 keys.
+     * Adds the statistics of each key, for up to 1,000 keys.
      *
      * @param path such as {@code @.service} or {@code header("type")}
      */

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of a stream's events in equal parts of a range of time.
+ * The statistics of a stream's events in equal parts of a range of time.
  *
  * @param to exclusive
  * @param step the length of each bucket; the last one may be shorter
@@ -90,7 +90,7 @@ public record Counts(
     }
 
     /**
-     * The figures of the numbers in some events.
+     * The statistics of the numbers in some events.
      *
      * @param min null if there is no number, as is {@code max}
      */

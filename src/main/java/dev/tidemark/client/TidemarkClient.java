@@ -385,7 +385,7 @@ public final class TidemarkClient implements AutoCloseable {
         return subscribe(stream, from, subscriber);
     }
 
-    /** Counts a stream's events by time. A long scan takes several requests, whose figures are added up. */
+    /** Counts a stream's events by time. A long scan takes several requests, whose statistics are added up. */
     public Counts counts(String stream, Count count) {
         return Pages.of(
                         after -> understood(

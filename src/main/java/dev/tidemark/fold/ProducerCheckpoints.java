@@ -107,7 +107,8 @@ final class ProducerCheckpoints {
             keys += requests.stream().filter(StoredRequest::isKey).count();
         });
         slicesSince = 0;
-        if (keys > FEW_KEYS) { // Keys make a checkpoint too large to write one whenever the stream wakes.
+        if (keys > FEW_KEYS) {
+            // Keys make a checkpoint too large to write one whenever the stream wakes.
             events = Math.max(
                     0,
                     archive.eventsThrough(archive.readableThrough()) - archive.eventsThrough(archive.producersFrom()));
@@ -197,15 +198,11 @@ final class ProducerCheckpoints {
         // A checkpoint must be small compared with the events since the last one: 1,000 requests need 8,000 events. If
         // a start would have to read many slices, 1,000 events are enough.
         long newestKeys = Math.min(keys, StoredRequest.NEWEST_KEYS);
-        if (newFile && requests + keys > 0 && events >= newestKeys) {
-            return true;
+        if (newFile) {
+            return requests + keys > 0 && events >= newestKeys;
         }
-        return changed
-                && !newFile
-                && events
-                        >= (isFarBack
-                                ? requests + newestKeys
-                                : EVENTS_PER_REQUEST * requests + EVENTS_PER_KEY * newestKeys);
+        return events
+                >= (isFarBack ? requests + newestKeys : EVENTS_PER_REQUEST * requests + EVENTS_PER_KEY * newestKeys);
     }
 
     /** @param found the requests of the slices that the archive doesn't show yet */

@@ -34,7 +34,7 @@ public final class ScanCount {
     private static final Pattern NEXT = Pattern.compile("(\\w+)~(\\d{1,18})~(\\d{1,18})");
 
     /**
-     * What a client asks for.
+     * The parameters of a count.
      *
      * @param fromMs null for the earliest event
      * @param toMs exclusive; null to end with the newest event
@@ -49,7 +49,7 @@ public final class ScanCount {
             @Nullable String after) {}
 
     /**
-     * The figures of the events that one request has read.
+     * The statistics of the events that one request has read.
      *
      * @param buckets has the times, and shows where events are missing
      * @param reached how far the scan has come; null if there was nothing to scan

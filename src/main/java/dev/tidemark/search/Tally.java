@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link Figures} of each bucket of a count, and of each key in each bucket. One thread at a time. */
+/** The {@link Stats} of each bucket of a count, and of each key in each bucket. One thread at a time. */
 public final class Tally {
     public static final int KEYS_MAX = 1_000;
     public static final int GROUPS_MAX = 50_000;
@@ -25,26 +25,28 @@ public final class Tally {
     /** Most heap of a group, with its part of the response but without its key. */
     private static final int GROUP_BYTES = 640;
 
-    static final long HEAP_BYTES_MAX = (long) GROUPS_MAX * GROUP_BYTES + 3L * ALL_KEY_BYTES_MAX;
+    static final long HEAP_BYTES_MAX = (long) GROUPS_MAX * GROUP_BYTES
+            + 3L * ALL_KEY_BYTES_MAX
+            + (long) Integer.BYTES * KEYS_MAX * TimeCount.BUCKETS_MAX;
 
     /** One key in one bucket. The key is null for the events without one. */
-    public record Group(@Nullable String key, Figures figures) {}
+    public record Group(@Nullable String key, Stats stats) {}
 
-    /** What is counted of one event. The bucket is negative for an event that is only incomparable. */
+    /** One event's share of the count. The bucket is negative for an event that is only incomparable. */
     record Row(
             int bucket,
             @Nullable BigDecimal number,
             @Nullable Column column,
             boolean isIncomparable) {}
 
-    /** One key, with its figures in each bucket. */
+    /** One key, with its statistics in each bucket. */
     static final class Column {
         private final byte @Nullable [] key;
-        private final @Nullable Figures[] buckets;
+        private final @Nullable Stats[] buckets;
 
         private Column(byte @Nullable [] key, int buckets) {
             this.key = key;
-            this.buckets = new Figures[buckets];
+            this.buckets = new Stats[buckets];
         }
 
         private int keyBytes() {
@@ -56,7 +58,7 @@ public final class Tally {
 
     private final Measure measure;
     private final Buckets buckets;
-    private final List<Figures> totals;
+    private final List<Stats> totals;
     private final Map<Key, Column> columns = new HashMap<>();
     private final Column keyless;
 
@@ -71,7 +73,7 @@ public final class Tally {
     Tally(Measure measure, Buckets buckets) {
         this.measure = measure;
         this.buckets = buckets;
-        totals = Stream.generate(Figures::new).limit(buckets.count()).toList();
+        totals = Stream.generate(Stats::new).limit(buckets.count()).toList();
         keyless = new Column(null, buckets.count());
     }
 
@@ -111,12 +113,12 @@ public final class Tally {
                 totals.get(row.bucket).add(row.number);
             }
             if (row.column != null) {
-                figures(row.column, row.bucket).add(row.number);
+                stats(row.column, row.bucket).add(row.number);
             }
         }
     }
 
-    private Figures figures(Column column, int bucket) {
+    private Stats stats(Column column, int bucket) {
         if (column.equals(surplus) || column.equals(tooLong)) {
             throw Problem.badParameter(
                     Measure.BY,
@@ -126,8 +128,8 @@ public final class Tally {
                             : "'by' has a key of more than " + KEY_BYTES_MAX
                                     + " bytes; count by a shorter field, or leave such events out with a filter");
         }
-        Figures figures = column.buckets[bucket];
-        if (figures == null) {
+        Stats stats = column.buckets[bucket];
+        if (stats == null) {
             keyBytes += column.keyBytes();
             if (++groups > GROUPS_MAX || keyBytes > ALL_KEY_BYTES_MAX) {
                 throw Problem.badParameter(
@@ -138,17 +140,17 @@ public final class Tally {
                                         : (ALL_KEY_BYTES_MAX >> 20) + " MiB of keys")
                                 + " together; ask for fewer buckets, or add a filter");
             }
-            figures = new Figures();
-            column.buckets[bucket] = figures;
+            stats = new Stats();
+            column.buckets[bucket] = stats;
         }
-        return figures;
+        return stats;
     }
 
     long heapBytes() {
-        return (long) groups * GROUP_BYTES + 3 * keyBytes;
+        return (long) groups * GROUP_BYTES + 3 * keyBytes + (long) Integer.BYTES * columns.size() * totals.size();
     }
 
-    public Figures of(int bucket) {
+    public Stats of(int bucket) {
         return totals.get(bucket);
     }
 
@@ -160,8 +162,8 @@ public final class Tally {
                                 .sorted((one, other) -> Arrays.compareUnsigned(one.key, other.key)),
                         Stream.of(keyless))
                 .flatMap(column -> Stream.ofNullable(column.buckets[bucket])
-                        .map(figures -> new Group(
-                                column.key == null ? null : new String(column.key, StandardCharsets.UTF_8), figures)))
+                        .map(stats -> new Group(
+                                column.key == null ? null : new String(column.key, StandardCharsets.UTF_8), stats)))
                 .toList();
     }
 

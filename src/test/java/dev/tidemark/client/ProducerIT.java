@@ -86,7 +86,7 @@ class ProducerIT {
         answers(STORED, STORED);
         Appended appended = producer.append(NewEvent.json("1"));
         producer.append(NewEvent.json("2"));
-        assertEquals(new Appended(1, "EVT1", "EVT2", "c", false), appended);
+        assertEquals(new Appended(1, "EVT1", "EVT2", "c", false, 0), appended);
         assertEquals(List.of("writer 3 0", "writer 3 1"), numbers());
         assertEquals("/v1/streams/a%2Fb/events", server.requests().get(0).uri());
     }

@@ -122,7 +122,7 @@ class SharedCallsIT {
     }
 
     private static Appended appended(int number) {
-        return new Appended(1, Ids.text(number), Ids.text(number), Ids.cursor(GENERATION, number), false);
+        return new Appended(1, Ids.text(number), Ids.text(number), Ids.cursor(GENERATION, number), false, 0);
     }
 
     private Request next() throws InterruptedException {

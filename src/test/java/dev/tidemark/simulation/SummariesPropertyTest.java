@@ -18,9 +18,9 @@ import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.View;
 import dev.tidemark.search.Buckets;
-import dev.tidemark.search.Figures;
 import dev.tidemark.search.KeyIndexes;
 import dev.tidemark.search.ScanCount;
+import dev.tidemark.search.Stats;
 import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -279,16 +279,16 @@ class SummariesPropertyTest {
             List<Event> within = events.stream()
                     .filter(event -> event.id().ms() >= fromMs && event.id().ms() < fromMs + stepMs)
                     .toList();
-            assertEquals(figures(within), figures(counted.tally().of(i)));
+            assertEquals(stats(within), stats(counted.tally().of(i)));
             Map<Optional<String>, List<Object>> groups = within.stream()
                     .collect(Collectors.groupingBy(
                             event -> Optional.ofNullable(keyOf(event)),
-                            Collectors.collectingAndThen(Collectors.toList(), SummariesPropertyTest::figures)));
+                            Collectors.collectingAndThen(Collectors.toList(), SummariesPropertyTest::stats)));
             assertEquals(
                     groups,
                     counted.tally().groups(i).stream()
                             .collect(Collectors.toMap(
-                                    group -> Optional.ofNullable(group.key()), group -> figures(group.figures()))));
+                                    group -> Optional.ofNullable(group.key()), group -> stats(group.stats()))));
             long endMs = Math.min(fromMs + stepMs, counted.buckets().toMs());
             boolean hasGap = plain.gaps().stream()
                     .anyMatch(gap -> gap.from().next().ms() < endMs && gap.to().ms() >= fromMs);
@@ -302,13 +302,13 @@ class SummariesPropertyTest {
                 counted.tally().incomparable());
     }
 
-    private static List<Object> figures(List<Event> events) {
+    private static List<Object> stats(List<Event> events) {
         List<BigDecimal> values = events.stream()
                 .map(SummariesPropertyTest::valueOf)
                 .filter(Objects::nonNull)
                 .sorted()
                 .toList();
-        return figures(
+        return stats(
                 events.size(),
                 values.size(),
                 values.stream().reduce(BigDecimal.ZERO, BigDecimal::add),
@@ -316,11 +316,11 @@ class SummariesPropertyTest {
                 values.isEmpty() ? null : values.get(values.size() - 1));
     }
 
-    private static List<Object> figures(Figures figures) {
-        return figures(figures.events(), figures.count(), figures.sum(), figures.min(), figures.max());
+    private static List<Object> stats(Stats stats) {
+        return stats(stats.events(), stats.count(), stats.sum(), stats.min(), stats.max());
     }
 
-    private static List<Object> figures(long events, long count, BigDecimal... numbers) {
+    private static List<Object> stats(long events, long count, BigDecimal... numbers) {
         return List.of(
                 events,
                 count,

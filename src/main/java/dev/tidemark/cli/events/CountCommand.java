@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code count STREAM}: prints the figures of a stream's events by time. */
+/** {@code count STREAM}: prints the statistics of a stream's events by time. */
 @Command(name = "count", description = "Count events by time: a table on a terminal, and NDJSON in a pipe.")
 public final class CountCommand extends StreamCommand {
     private static final int BUCKETS_DEFAULT = 24;

@@ -5,8 +5,8 @@ import dev.tidemark.event.filter.Measure;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.search.Buckets;
 import dev.tidemark.search.Buckets.Bucket;
-import dev.tidemark.search.Figures;
 import dev.tidemark.search.ScanCount;
+import dev.tidemark.search.Stats;
 import dev.tidemark.search.Tally;
 import java.math.BigDecimal;
 import java.util.List;
@@ -41,13 +41,13 @@ public final class CountsJson {
         JsonOut json = head(name, counted.buckets(), isWhole, isWhole);
         for (int i = 0; i < all.size(); i++) {
             Bucket bucket = all.get(i);
-            Figures figures = counted.tally().of(i);
+            Stats stats = counted.tally().of(i);
             bucket(
                     bucket,
-                    figures.events(),
+                    stats.events(),
                     bucket.complete() && counted.isFinished(bucket.fromMs()),
                     json.ascii(i == 0 ? "" : ","));
-            value(measure, figures, json);
+            value(measure, stats, json);
             if (measure.hasKey()) {
                 groups(measure, counted.tally().groups(i), json);
             }
@@ -83,23 +83,23 @@ public final class CountsJson {
             json.ascii(i == 0 ? "{\"key\":" : ",{\"key\":");
             (key == null ? json.ascii("null") : json.string(key))
                     .ascii(",\"events\":")
-                    .number(groups.get(i).figures().events());
-            value(measure, groups.get(i).figures(), json);
+                    .number(groups.get(i).stats().events());
+            value(measure, groups.get(i).stats(), json);
             json.ascii("}");
         }
         json.ascii("]");
     }
 
-    private static void value(Measure measure, Figures figures, JsonOut json) {
+    private static void value(Measure measure, Stats stats, JsonOut json) {
         if (measure.hasValue()) {
             json.ascii(",\"value\":{\"count\":")
-                    .number(figures.count())
+                    .number(stats.count())
                     .ascii(",\"sum\":")
-                    .ascii(text(figures.sum()));
+                    .ascii(text(stats.sum()));
             json.ascii(",\"min\":")
-                    .ascii(text(figures.min()))
+                    .ascii(text(stats.min()))
                     .ascii(",\"max\":")
-                    .ascii(text(figures.max()))
+                    .ascii(text(stats.max()))
                     .ascii("}");
         }
     }

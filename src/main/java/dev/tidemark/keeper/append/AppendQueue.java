@@ -504,10 +504,8 @@ public final class AppendQueue {
     public void sendAgain(List<PendingAppend> notStored) {
         for (int i = notStored.size() - 1; i >= 0; i--) {
             PendingAppend append = notStored.get(i);
-            if (append.hasResponse() && keyed != null && KeyedAppends.isFor(append)) {
-                keyed.release(append);
-            } else if (append.hasResponse()) {
-                producers.notStored(append);
+            if (append.hasResponse()) {
+                append.drop();
             } else {
                 append.decidedByFence = false;
                 append.refusedForNow = false;

@@ -10,7 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What becomes of each event of an append with idempotency keys: it is skipped, or stored under a key that is new. */
+/** The decision on each event of an append with idempotency keys: the event is skipped, or stored under a new key. */
 final class KeyClaim {
     /** For each event that is stored, its key; null for an event without one. A request's own key is on its first event. */
     final List<@Nullable Key> keys = new ArrayList<>();

@@ -266,7 +266,7 @@ final class KeyedAppends {
     }
 
     /** Ends the append's claim, because its outcome is known. */
-    void release(PendingAppend append) {
+    private void release(PendingAppend append) {
         append.whenDropped = null;
         if (append.claim != null) {
             append.claim.keys.forEach(key -> underWay.remove(key, append));

@@ -170,7 +170,14 @@ public final class PendingAppend {
 
     public void fail(RuntimeException problem) {
         promise.tryFail(problem);
-        if (!inFlight && whenDropped != null) {
+        if (!inFlight) {
+            drop();
+        }
+    }
+
+    /** Frees the producer or the keys of an append that certainly won't be stored. */
+    void drop() {
+        if (whenDropped != null) {
             whenDropped.run();
         }
     }

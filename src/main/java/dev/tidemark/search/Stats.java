@@ -5,7 +5,7 @@ import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 
 /** The number of some events, and the count, sum, minimum and maximum of their numbers. */
-public final class Figures {
+public final class Stats {
     private long events;
     private long count;
     private BigDecimal sum = BigDecimal.ZERO;
