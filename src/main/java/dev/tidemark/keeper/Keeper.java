@@ -14,6 +14,7 @@ import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.FoldStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -88,12 +89,13 @@ public final class Keeper {
             Clock clock,
             StripeAppender.Connector connector,
             ArchivedState archive,
+            Workers workers,
             IdReservation reservation,
             KeeperLimits limits,
             MemoryBudget memory,
             KeeperCounters counters) {
         MemoryEviction eviction = new MemoryEviction(memory, clock);
-        this.loop = new KeeperLoop(clock, connector, archive, reservation, limits, eviction, counters);
+        this.loop = new KeeperLoop(clock, connector, archive, workers, reservation, limits, eviction, counters);
         this.rounds = new ForeignEntryCheck.Rounds<>(clock, stripes.values(), StripeOwner::checkForeignEntries);
     }
 

@@ -20,6 +20,7 @@ import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.GapImports;
@@ -79,7 +80,8 @@ public final class KeeperGroup implements Keepers, Appends, GapImports, FoldCall
         this.memory = new MemoryBudget(limits.memoryBytesMax(), pool);
         this.count = count;
         roomMs = limits.roomMs();
-        newKeeper = archive -> new Keeper(clock, connector, archive, reservation, limits, memory, counters);
+        newKeeper = archive ->
+                new Keeper(clock, connector, archive, Workers.of(vertx), reservation, limits, memory, counters);
     }
 
     /** Starts the keepers of a shard. */

@@ -6,6 +6,7 @@ import dev.tidemark.keeper.stripe.PackedChunks;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Workers;
 import io.vertx.core.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,7 @@ public final class KeeperLoop {
     /** Set before the loop starts. */
     public ArchivedKeys archivedKeys = (stream, after, to) -> Future.succeededFuture();
 
+    public final Workers workers;
     public final IdReservation reservation;
     public final MemoryEviction memory;
     public final KeeperCounters counters;
@@ -90,6 +92,7 @@ public final class KeeperLoop {
             Clock clock,
             StripeAppender.Connector connector,
             ArchivedState archive,
+            Workers workers,
             IdReservation reservation,
             KeeperLimits limits,
             MemoryEviction memory,
@@ -97,6 +100,7 @@ public final class KeeperLoop {
         this.clock = clock;
         this.connector = connector;
         this.archive = archive;
+        this.workers = workers;
         this.reservation = reservation;
         this.limits = limits;
         this.memory = memory;

@@ -20,6 +20,16 @@ public interface Workers {
         return false;
     }
 
+    /** Vert.x's own workers. */
+    static Workers of(Vertx vertx) {
+        return new Workers() {
+            @Override
+            public <T> Future<T> call(Callable<T> blocking) {
+                return vertx.executeBlocking(blocking, false);
+            }
+        };
+    }
+
     /**
      * The workers of a pool that the caller has just opened. Calls fail with {@link Problem.Kind#UNAVAILABLE} once the pool is closed, as it
      * is when the caller's verticle or the server stops.

@@ -20,7 +20,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -66,13 +65,7 @@ public final class KeyIndexes {
     }
 
     public static KeyIndexes of(Vertx vertx, ClientMemory memory, Clock clock) {
-        Workers workers = new Workers() {
-            @Override
-            public <T> Future<T> call(Callable<T> blocking) {
-                return vertx.executeBlocking(blocking, false);
-            }
-        };
-        return new KeyIndexes(memory, workers, () -> VertxLoops.of(vertx.getOrCreateContext()), clock);
+        return new KeyIndexes(memory, Workers.of(vertx), () -> VertxLoops.of(vertx.getOrCreateContext()), clock);
     }
 
     /** Drops the indexes from before a stream's last erasure, loss or creation, and all that were long unused. */

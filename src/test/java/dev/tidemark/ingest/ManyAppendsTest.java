@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.ingest.body.FramedPart;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.InlineWorkers;
 import dev.tidemark.runtime.Workers;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -21,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -57,16 +57,7 @@ class ManyAppendsTest {
     };
     private BodyMemory memory = new BodyMemory(32 << 20, clock);
 
-    private final Workers atOnce = new Workers() {
-        @Override
-        public <T> Future<T> call(Callable<T> blocking) {
-            try {
-                return Future.succeededFuture(blocking.call());
-            } catch (Exception e) {
-                return Future.failedFuture(e);
-            }
-        }
-    };
+    private final Workers atOnce = new InlineWorkers();
     private final Deque<Runnable> timers = new ArrayDeque<>();
     private final EventLoop loop = new EventLoop() {
         @Override

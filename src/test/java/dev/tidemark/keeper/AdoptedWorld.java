@@ -19,6 +19,7 @@ import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.InlineWorkers;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.stream.AdoptedKeyState;
@@ -141,6 +142,7 @@ public final class AdoptedWorld implements FoldCallbacks, AdoptedWriter {
                 clock,
                 liveLog,
                 archived,
+                new InlineWorkers(),
                 reservation,
                 limits,
                 new MemoryBudget(limits.memoryBytesMax(), new MemoryPool()),

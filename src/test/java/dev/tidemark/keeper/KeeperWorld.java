@@ -29,6 +29,7 @@ import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.InlineWorkers;
 import dev.tidemark.shard.HandOver;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
@@ -172,6 +173,7 @@ public final class KeeperWorld implements FoldCallbacks {
                 checked,
                 liveLog,
                 archived,
+                new InlineWorkers(),
                 reservation,
                 limits,
                 new MemoryBudget(limits.memoryBytesMax(), pool),

@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
 final class KeyLoading {
     private static final Logger LOG = LoggerFactory.getLogger(KeyLoading.class);
 
+    /** More keys than these are sorted and added on a worker. */
+    private static final int ON_LOOP_KEYS_MAX = 1_000;
+
     private final StripeContext context;
     private final KeyBudget budget;
     private final KnownKeys keys = new KnownKeys();
@@ -66,13 +69,11 @@ final class KeyLoading {
         return read.compose(all -> lacksRecent
                         ? context.loop.archivedKeys.scan(stream, from, this::addRecent)
                         : Future.succeededFuture())
-                .map(scanned -> {
-                    newest.sort(Comparator.comparingLong(StoredRequest::storedMs)
-                            .thenComparingLong(request -> request.ids().firstNumber()));
-                    newest.forEach(request -> keys.restore(request, digest));
-                    keys.expire(context.nowMs(), StoredRequest.NEWEST_KEYS);
-                    count();
-                    return keys;
+                .compose(scanned -> {
+                    long nowMs = context.nowMs();
+                    return newest.size() <= ON_LOOP_KEYS_MAX
+                            ? Future.succeededFuture(addNewest(nowMs))
+                            : context.loop.workers.call(() -> addNewest(nowMs));
                 })
                 .onFailure(failure -> {
                     if (!Problem.isNotFound(failure)) {
@@ -88,6 +89,15 @@ final class KeyLoading {
         List<StoredRequest> its = archived.stream().filter(StoredRequest::isKey).toList();
         lacksRecent |= its.stream().filter(key -> key.storedMs() >= recentMs).count() >= StoredRequest.NEWEST_KEYS;
         return newest.addAll(its);
+    }
+
+    private KnownKeys addNewest(long nowMs) {
+        newest.sort(Comparator.comparingLong(StoredRequest::storedMs)
+                .thenComparingLong(request -> request.ids().firstNumber()));
+        newest.forEach(request -> keys.restore(request, digest));
+        keys.expire(nowMs, StoredRequest.NEWEST_KEYS);
+        count();
+        return keys;
     }
 
     /** Runs on a worker. */

@@ -49,7 +49,7 @@ final class KeyedAppends {
     private final MessageDigest digest = BodyHash.digest();
 
     /** The keys under way, and their appends. */
-    private final Map<Key, PendingAppend> underWay = new HashMap<>();
+    private Map<Key, PendingAppend> underWay = new HashMap<>();
 
     /** The appends that wait, each with the append that it waits for; null if it waits for the keys or for room. */
     private final Map<PendingAppend, @Nullable PendingAppend> waiting = new LinkedHashMap<>();
@@ -304,6 +304,8 @@ final class KeyedAppends {
         if (known == null || !underWay.isEmpty() || hasWaiting()) {
             return;
         }
+        // An empty map keeps the table of the largest batch.
+        underWay = new HashMap<>();
         if (budget.isShort() && known.isOlderThan(context.nowMs() - StoredRequest.KEY_MS)) {
             known = null;
             count();
