@@ -127,7 +127,7 @@ final class Runs {
                     .defaults("--seconds 3")
                     .fixed("--payloads flights"),
             new Run(
-                            "keys",
+                            "event-keys",
                             headed("Idempotency keys", (options, head) -> new KeysRun(options).rates(head)),
                             "batches with a key for each event, beside plain ones and NATS, in turns")
                     .defaults("--seconds 3")

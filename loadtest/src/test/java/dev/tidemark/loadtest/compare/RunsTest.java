@@ -25,6 +25,12 @@ class RunsTest {
     }
 
     @Test
+    void eachRunHasItsOwnName() {
+        List<String> names = Runs.ALL.stream().map(run -> run.name).toList();
+        assertEquals(names.stream().distinct().toList(), names);
+    }
+
+    @Test
     void anOptionReplacesADefaultButNotAFixedValue() {
         assertEquals(3, parse("--filters").times().seconds());
         assertEquals(7, parse("--seconds 7 --filters").times().seconds());
