@@ -22,6 +22,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Idempotency keys of events in {@code tidemark append}, and in the Java client below it. */
 @Timeout(Waiting.TEST_DEADLINE_S)
@@ -111,6 +113,21 @@ class EventKeysClientIT {
                 .err();
         assertTrue(lacking.contains("line 2 has no key"), lacking);
         assertEquals(List.of("{\"id\":1}", "{\"id\":\"b\"}", "{\"id\":3}", "{\"id\":4}"), stored("file"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "{\"id\":1,\"n\":NaN}|JSON has no NaN",
+                "{\"id\":1}{\"id\":2}|exactly one is allowed",
+                "[{\"id\":1}]|--split",
+                "{\"n\":1}|a number, or a string"
+            })
+    void aLineWithoutAKeyIsRefusedWithItsCause(String line, String cause) {
+        String refusal = append(line + "\n", 1, "causes", "--key-field", "@.id", "--bad-lines", "fail")
+                .err();
+        assertTrue(refusal.contains("line 1 ") && refusal.contains(cause), refusal);
     }
 
     @Test

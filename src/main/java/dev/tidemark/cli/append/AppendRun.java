@@ -335,11 +335,11 @@ public final class AppendRun {
         Batch.Line keyed = keys == null || key != null ? line : keys.of(line);
         if (keyed == null && keys != null && rules.badLines() == BadLines.fail) {
             sendLines();
-            throw ended(CommandFailure.refused(keys.refusal(number)));
+            throw ended(CommandFailure.refused(keys.refusal(line)));
         }
         if (keyed == null) {
             if (done.skipped() == 0 && rules.badLines() != BadLines.skip) {
-                terminal.note(Objects.requireNonNull(keys).refusal(number) + "; such lines are left out");
+                terminal.note(Objects.requireNonNull(keys).refusal(line) + "; such lines are left out");
             }
             done = done.plusSkipped();
             return;

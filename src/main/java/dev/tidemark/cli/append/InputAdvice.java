@@ -28,7 +28,7 @@ final class InputAdvice {
     private static final String OPTIONS =
             "--text stores lines of text, --split reads an array or JSON that spans lines, and"
                     + " --whole makes one event of all. CSV must be converted first";
-    private static final String ARRAY = "--split makes an event of each element of an array";
+    static final String ARRAY = "--split makes an event of each element of an array";
 
     static final String ONE_LINE =
             "the input is one line, because a line ends only at LF; if its lines end at CR, convert them with tr '\\r' '\\n'";

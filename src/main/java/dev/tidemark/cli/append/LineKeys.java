@@ -6,6 +6,7 @@ import dev.tidemark.event.EventKey;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.json.JsonScanner;
+import dev.tidemark.event.json.MalformedBody;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -53,9 +54,17 @@ final class LineKeys {
     }
 
     /** The reason why {@link #of} has returned null. */
-    String refusal(long number) {
-        return "line " + number + " has no key at " + Problem.quote(path.text()) + " (" + OPTION
-                + "): it must be JSON with a number, or a string of 1 to " + EventKey.LENGTH_MAX
-                + " printable ASCII characters";
+    String refusal(Batch.Line line) {
+        String subject = "line " + line.number();
+        try {
+            new JsonScanner(line.bytes()).exactlyOneValue(0, line.bytes().length);
+        } catch (MalformedBody e) {
+            return subject + " isn't JSON, so it has no key: " + e.getMessage();
+        }
+        return subject + " has no key at " + Problem.quote(path.text()) + " (" + OPTION + "): "
+                + (JsonScanner.first(line.bytes()) == '['
+                        ? InputAdvice.ARRAY
+                        : "it must be a number, or a string of 1 to " + EventKey.LENGTH_MAX
+                                + " printable ASCII characters");
     }
 }
