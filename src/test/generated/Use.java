@@ -30,7 +30,7 @@ class Use {
         }
         same(ORDERS.subList(1, 3), payloads(events.tail(STREAM, 2, null, null, null, null, null, null, null).getEvents()));
         var page = events.read(
-                STREAM, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+                STREAM, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
         same(ORDERS, payloads(page.getEvents()));
 
         groups.groupPut(STREAM, "g", new GroupChanges().ackWait("1m"));

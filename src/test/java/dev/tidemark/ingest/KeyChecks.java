@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** Appends with an idempotency key for each event, which every kind of stream must take alike. */
-record KeyChecks(Api api, String stream) {
+public record KeyChecks(Api api, String stream) {
     static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
 
     static String row(int n) {
         return "{\"idempotency_key\":\"row-" + n + "\",\"data\":{\"n\":" + n + "}}";
     }
 
-    static List<String> rows(int from, int to) {
+    public static List<String> rows(int from, int to) {
         return IntStream.range(from, to).mapToObj(KeyChecks::row).toList();
     }
 
@@ -28,11 +28,11 @@ record KeyChecks(Api api, String stream) {
         return api.send(headers.length == 0 ? request : request.headers(headers));
     }
 
-    Api.Answer send(List<String> lines, String... headers) {
+    public Api.Answer send(List<String> lines, String... headers) {
         return post("?ids=true", ENVELOPES, lines, headers);
     }
 
-    Api.Answer sendToMany(List<String> lines) {
+    public Api.Answer sendToMany(List<String> lines) {
         return api.send(api.many(
                 "?ids=true",
                 lines.stream()
@@ -40,7 +40,7 @@ record KeyChecks(Api api, String stream) {
                         .toList()));
     }
 
-    List<Integer> stored() {
+    public List<Integer> stored() {
         return api.events(Api.stream(stream) + "/events").stream()
                 .map(event -> event.getJsonObject("data").getInteger("n"))
                 .toList();

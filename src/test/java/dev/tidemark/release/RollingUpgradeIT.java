@@ -3,6 +3,7 @@ package dev.tidemark.release;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.ingest.KeyChecks;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -20,6 +21,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -118,6 +121,40 @@ class RollingUpgradeIT {
                 }
             } finally {
                 isOver = true;
+            }
+        }
+    }
+
+    /** The last release refuses such envelopes, so a relay gets through only in part until the upgrade is over. */
+    @Test
+    @EnabledIfSystemProperty(named = "tidemark.release.jar", matches = ".+")
+    void eventsWithKeysAreStoredOnceBesideTheLastRelease() throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess old = node(System.getProperty("tidemark.release.jar"), "old", redis);
+                ServerProcess upgraded = node(ServerProcess.jar(), "upgraded", redis)) {
+            awaitShared(old, upgraded);
+            Set<Integer> statuses = new TreeSet<>();
+            for (String stream : STREAMS) {
+                assertEquals(
+                        201,
+                        upgraded.api()
+                                .put(stream, stream.endsWith("0") ? "{\"spread\":2}" : "{}")
+                                .status());
+                for (ServerProcess node : List.of(old, upgraded)) {
+                    KeyChecks relay = new KeyChecks(node.api(), stream);
+                    statuses.add(relay.send(KeyChecks.rows(0, 10)).status());
+                    statuses.add(relay.sendToMany(KeyChecks.rows(0, 20)).status());
+                }
+            }
+            assertTrue(statuses.containsAll(List.of(201, 400)), statuses::toString);
+            old.terminate();
+            for (String stream : STREAMS) {
+                KeyChecks relay = new KeyChecks(upgraded.api(), stream);
+                Waiting.await().until(() -> relay.send(KeyChecks.rows(0, 30)).status() < 300);
+                assertEquals(
+                        IntStream.range(0, 30).boxed().toList(),
+                        relay.stored().stream().sorted().toList(),
+                        stream);
             }
         }
     }
