@@ -153,7 +153,7 @@ final class KeyIndex {
             Position high = down ? from : range.end();
             loop.post(() -> Future.succeededFuture()
                     .compose(v -> KeyScan.of(range, low, high, down, loop))
-                    .compose(scan -> roomFor(range, scan).map(roomy -> add(scan)))
+                    .compose(scan -> roomFor(range, scan).compose(roomy -> owner.workers.call(() -> add(scan))))
                     .onComplete(this::stepped));
         }
         waiting.add(result -> loop.post(() -> stepped.handle(result)));

@@ -14,19 +14,41 @@ import java.util.List;
 /**
  * One reader's copy of a part of an index. It decides on the events between two positions, so the index may change or
  * go meanwhile. One thread at a time.
- *
- * @param after exclusive
- * @param through inclusive. Any later event is wanted
- * @param newest the newest events of their keys, in rising order
- * @param keyless covers the events without a key
- * @param damage the parts that the index couldn't read. Their events are all wanted, in case they have come back
  */
-record KeyWindow(Position after, Position through, List<Position> newest, Spans keyless, List<Gap> damage, KeyPath path)
-        implements Selection {
+final class KeyWindow implements Selection {
     /** Most events of {@link #newest}. */
     static final int EVENTS_MAX = 8_192;
 
     private static final int POSITION_BYTES = 40;
+
+    /** Exclusive. */
+    final Position after;
+
+    /** Inclusive. Any later event is wanted. */
+    final Position through;
+
+    /** The newest events of their keys, in rising order. */
+    private final List<Position> newest;
+
+    /** Covers the events without a key. */
+    private final Spans keyless;
+
+    /** The parts that the index couldn't read. Their events are all wanted, in case they have come back. */
+    private final List<Gap> damage;
+
+    private final KeyPath path;
+
+    /** The last result of {@link #newestFrom}, as an index. It mostly holds for the next event too. */
+    private int next;
+
+    KeyWindow(Position after, Position through, List<Position> newest, Spans keyless, List<Gap> damage, KeyPath path) {
+        this.after = after;
+        this.through = through;
+        this.newest = newest;
+        this.keyless = keyless;
+        this.damage = damage;
+        this.path = path;
+    }
 
     long heapBytes() {
         return (long) newest.size() * POSITION_BYTES;
@@ -37,19 +59,30 @@ record KeyWindow(Position after, Position through, List<Position> newest, Spans 
         Position id = new Position(ms, seq);
         return id.isAfter(through)
                 || ReservedType.is(type)
-                || Collections.binarySearch(newest, id) >= 0
+                || newestFrom(id).equals(id)
                 || (keyless.meet(id, id) && path.exactKey(type, source, from, length) == null)
                 || isDamaged(id);
     }
 
     @Override
     public boolean mayWant(Position first, Position last) {
-        int found = Collections.binarySearch(newest, first);
-        int next = found < 0 ? -found - 1 : found;
         return last.isAfter(through)
-                || (next < newest.size() && !newest.get(next).isAfter(last))
+                || !newestFrom(first).isAfter(last)
                 || keyless.meet(first, last)
                 || !damage.isEmpty();
+    }
+
+    /** The first of the newest events at or after a position; {@link Position#MAX} if there is none. */
+    private Position newestFrom(Position first) {
+        if (newestAt(next).isBefore(first) || (next > 0 && !newest.get(next - 1).isBefore(first))) {
+            int found = Collections.binarySearch(newest, first);
+            next = found < 0 ? -found - 1 : found;
+        }
+        return newestAt(next);
+    }
+
+    private Position newestAt(int index) {
+        return index < newest.size() ? newest.get(index) : Position.MAX;
     }
 
     private boolean isDamaged(Position id) {

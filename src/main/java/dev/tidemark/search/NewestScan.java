@@ -198,18 +198,15 @@ final class NewestScan implements Reads.Scan {
         if (window == null) {
             return found.step().map(this::progress);
         }
-        boolean isLast = request.descending()
-                ? !window.after().isAfter(range.after())
-                : window.through().equals(range.end());
+        boolean isLast =
+                request.descending() ? !window.after.isAfter(range.after()) : window.through.equals(range.end());
         ReadRequest rest = request.continuingOnGap();
         if (request.descending()) {
             rest = isFirstPart ? rest : rest.endingBefore(cursor.toString());
-            rest = isLast ? rest : rest.startingAfter(range.afterText(window.after()));
+            rest = isLast ? rest : rest.startingAfter(range.afterText(window.after));
         } else {
             rest = rest.startingAfter(cursor.toString());
-            rest = isLast
-                    ? rest
-                    : rest.endingBefore(range.above(window.through()).toString());
+            rest = isLast ? rest : rest.endingBefore(range.above(window.through).toString());
         }
         return read(found.index(), window, rest, isLast, eventsMax, bytesMax);
     }
@@ -250,9 +247,9 @@ final class NewestScan implements Reads.Scan {
         }
         part = null;
         if (request.descending()) {
-            cursor = range.above(of.window.after());
+            cursor = range.above(of.window.after);
         } else {
-            moveTo(of.window.through());
+            moveTo(of.window.through);
         }
         return new ReadPage(page.events(), page.gaps(), cursor, false, false, true, page.skipped());
     }

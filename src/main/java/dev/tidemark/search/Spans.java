@@ -36,6 +36,9 @@ record Spans(List<Span> all) {
 
     /** True if a range has a position between two others, both inclusive. */
     boolean meet(Position first, Position last) {
+        if (all.isEmpty()) {
+            return false;
+        }
         int found = Collections.binarySearch(all, new Span(first, first), Comparator.comparing(Span::last));
         int next = found < 0 ? -found - 1 : found;
         return next < all.size() && !all.get(next).first.isAfter(last);
