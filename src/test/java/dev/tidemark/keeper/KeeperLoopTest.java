@@ -10,7 +10,7 @@ class KeeperLoopTest {
     void anAppendWaitsLongerForItsOpeningOnlyWhileOtherStripesOpen() {
         FakeClock clock = FakeClock.atStart();
         KeeperLimits limits = KeeperLimits.of(1 << 20, 1 << 20, 60_000);
-        KeeperLoop loop = new KeeperLoop(clock, null, null, null, limits, null, null);
+        KeeperLoop loop = new KeeperLoop(clock, null, null, null, null, limits, null, null);
         assertEquals(10_000, loop.openMsMax());
         loop.opened();
         clock.advanceMs(1_900);
