@@ -186,10 +186,7 @@ final class KeyIndex {
             end = recent == 0 ? through : Position.max(earliestEnd, old.position(old.size() - 1 - recent));
             int needed = old.keys() + recent + more;
             long granted = owner.reserve(
-                    this,
-                    range,
-                    bytes(needed + old.keys() / 16, scan),
-                    bytes(old.keys() + old.keys() / 2 + more, scan));
+                    this, range, bytes(needed + old.keys() / 16, scan), bytes(old.keys() + old.keys() / 2, scan));
             capacity = (int) ((granted - bytes(0, scan)) / KeyTable.ENTRY_BYTES);
         }
         return owner.workers.call(() -> old.copy(capacity, end)).map(copy -> {
