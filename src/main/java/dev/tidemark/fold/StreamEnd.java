@@ -34,9 +34,14 @@ public record StreamEnd(
     /**
      * The archived state of one stripe.
      *
-     * @param requests the stored requests of producers; null if they are too many to keep
+     * @param requests the stored requests of producers and idempotency keys; null if they are too many to keep
+     * @param lacksKeys true if {@code requests} has all producers, but not all keys
      */
-    public record Stripe(Archived archived, @Nullable List<StoredRequest> requests) {}
+    public record Stripe(Archived archived, @Nullable List<StoredRequest> requests, boolean lacksKeys) {
+        public Stripe(Archived archived, @Nullable List<StoredRequest> requests) {
+            this(archived, requests, false);
+        }
+    }
 
     /** The archive's extent and size, as the methods of the same names in {@link ArchiveReader} return them. */
     public record Metrics(Position earliest, long events, long bytes, List<Gap> removed) {}

@@ -21,6 +21,11 @@ public interface ArchivedState {
      */
     Future<List<StoredRequest>> requests(LiveStream stream, int stripe);
 
+    /** The same, but with all idempotency keys, which an interim owner's {@link #requests} may lack. Any thread. */
+    default Future<List<StoredRequest>> requestsWithKeys(LiveStream stream, int stripe) {
+        return requests(stream, stripe);
+    }
+
     /**
      * False if this owner can't read archived events, as an interim owner can't. Memory then keeps as many events as
      * possible.

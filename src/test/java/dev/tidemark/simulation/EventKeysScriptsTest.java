@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.ProducerHeaders;
@@ -115,6 +116,29 @@ class EventKeysScriptsTest {
             pause(s, 2 * DAY);
             assertTrue(knows(s, 45_999));
             assertFalse(knows(s, 55_999));
+        });
+    }
+
+    @Test
+    void anInterimOwnerServesProducersBesideMoreKeysThanItKnows() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            s.create("s", Map.of("live_max_age", "1s"));
+            fill(s, 0, 6_000);
+            s.fold("s");
+            pause(s, DAY);
+            ProducerHeaders first = new ProducerHeaders("p", "0", "0", null);
+            List<Position> stored = s.appendAll("s", List.of("a"), first);
+            s.run(3_000);
+            s.fold("s");
+            s.awaitTrim("s");
+            s.killAndStartInterim();
+
+            assertEquals(stored, s.appendAll("s", List.of("a"), first));
+            assertEquals(
+                    1,
+                    s.appendAll("s", List.of("b"), new ProducerHeaders("p", "0", "1", null))
+                            .size());
+            assertTrue(assertThrows(Problem.class, () -> knows(s, 0)).kind().retryable());
         });
     }
 

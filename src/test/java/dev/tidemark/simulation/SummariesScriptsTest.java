@@ -17,6 +17,7 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.search.KeyIndexes;
 import dev.tidemark.search.ScanCount;
 import dev.tidemark.search.Search;
@@ -56,12 +57,11 @@ class SummariesScriptsTest {
         return ids.stream().sorted(Comparator.reverseOrder()).toList();
     }
 
-    private static void withMemory(ShardScene s, long bytes) {
+    private static ClientMemory withMemory(ShardScene s, long bytes) {
         Owner owner = s.site.owner;
-        owner.keyIndexes = KeyIndexes.of(
-                owner.machine.vertx(),
-                new ClientMemory(bytes, 1_000, () -> null, owner.machine.clock()),
-                owner.machine.clock());
+        ClientMemory memory = new ClientMemory(bytes, 1_000, () -> null, owner.machine.clock());
+        owner.keyIndexes = KeyIndexes.of(owner.machine.vertx(), memory, owner.machine.clock());
+        return memory;
     }
 
     @Test
@@ -187,6 +187,23 @@ class SummariesScriptsTest {
                             .map(one -> path.value(one.chunk(), one.from(), 9))
                             .toList());
         });
+    }
+
+    @Test
+    void anIndexIsNoLargerForTenTimesTheChanges() throws Exception {
+        List<Long> bytes = new ArrayList<>();
+        for (int changes : List.of(24_000, 240_000)) {
+            ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+                ClientMemory memory = withMemory(s, 64 << 20);
+                append(s, changes, n -> n % 3_000);
+
+                assertEquals(
+                        3_000,
+                        new Summaries(s, "s").newest("@.k", null, ALL).ids().size());
+                bytes.add(memory.bytes(MemoryUse.KEY_INDEXES));
+            });
+        }
+        assertTrue(bytes.get(0) > 0 && bytes.get(1) <= 1.1 * bytes.get(0), bytes::toString);
     }
 
     @Test

@@ -60,7 +60,7 @@ final class KeyLoading {
         }
         for (int i = 0; i < stream.stripes(); i++) {
             int stripe = i;
-            read = read.compose(before -> context.loop.archive.requests(stream, stripe))
+            read = read.compose(before -> context.loop.archive.requestsWithKeys(stream, stripe))
                     .map(archived -> take(archived, recentMs))
                     .mapEmpty();
         }

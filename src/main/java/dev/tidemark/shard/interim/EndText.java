@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   bytes:   copied | watermark | missing | finish? | earliest | events | bytes | removed gaps | stripes | [sequence]
- *   stripe:  its count | last ordinal | end ordinal | open ranges | open after | untold gap? | once | requests?
+ *   stripe:  its count | last ordinal | end ordinal | open ranges | open after | untold gap? | once | [requests | [lacks keys]]
  * </pre>
  *
  * <p>A list has its length in front. A part with "?" is optional, and is stored as a list of none or one. The sequence
@@ -46,8 +46,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A stripe's fields from <i>last ordinal</i> to <i>once</i> are those of {@link Archived}. The <i>open ranges</i>
  * are ordinals that aren't archived yet although higher ones are. The <i>untold gap</i> is an archived loss that no
- * event follows. <i>Once</i> is the newest event that was ever archived, even if its file is lost. The <i>requests</i>
- * are those of producers, by which a retry is recognized.
+ * event follows. <i>Once</i> is the newest event that was ever archived, even if its file is lost. The last field is a
+ * list of up to two arrays. The <i>requests</i> are those of producers and idempotency keys, by which a retry is
+ * recognized. <i>Lacks keys</i> is empty, and says that only the keys of the last 15 minutes are there. Those
+ * always stay, because a node of 0.7.0 reads the first array alone, and promises them.
  *
  * @param isIdle true if the stream was idle at the write, or about to be. It has woken since if the registry lists it
  * @param copied the position up to which the tier has the stream
@@ -90,18 +92,29 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
         to.position(archived.unarchivedAfter());
         maybe(to, archived.lossAtEnd(), gap -> write(to, gap));
         to.position(archived.newestEver());
+        each(to, requests(stripe), to::bytes);
+    }
+
+    /**
+     * As much as fits into this stripe's share of the limit. An interim owner refuses the appends whose retries it
+     * couldn't recognize.
+     */
+    private List<byte[]> requests(StreamEnd.Stripe stripe) {
         List<StoredRequest> requests = stripe.requests();
-        byte[] encoded = requests == null ? null : ProducerCheckpoint.encode(requests);
-        // The requests are left out if they exceed this stripe's share of the limit. An interim owner then refuses
-        // producers' requests for the stripe.
-        maybe(
-                to,
-                encoded == null
-                                || encoded.length
-                                        > REQUESTS_BYTES_MAX / end.stripes().size()
-                        ? null
-                        : encoded,
-                to::bytes);
+        if (requests == null) {
+            return List.of();
+        }
+        int bytesMax = REQUESTS_BYTES_MAX / end.stripes().size();
+        byte[] all = ProducerCheckpoint.encode(requests);
+        if (all.length <= bytesMax && !stripe.lacksKeys()) {
+            return List.of(all);
+        }
+        long recentMs =
+                requests.stream().mapToLong(StoredRequest::storedMs).max().orElse(0) - StoredRequest.KEY_MS;
+        byte[] fewer = ProducerCheckpoint.encode(requests.stream()
+                .filter(request -> !request.isKey() || request.storedMs() >= recentMs)
+                .toList());
+        return fewer.length <= bytesMax ? List.of(fewer, new byte[0]) : List.of();
     }
 
     private static void write(BinaryFields to, Gap gap) {
@@ -177,7 +190,9 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
                 BinaryFields.position(from),
                 maybe(from, () -> gap(from)),
                 BinaryFields.position(from));
-        return new StreamEnd.Stripe(archived, maybe(from, () -> ProducerCheckpoint.decode(BinaryFields.bytes(from))));
+        List<byte[]> requests = list(from, () -> BinaryFields.bytes(from));
+        return new StreamEnd.Stripe(
+                archived, requests.isEmpty() ? null : ProducerCheckpoint.decode(requests.get(0)), requests.size() > 1);
     }
 
     private static Gap gap(ByteBuffer from) {

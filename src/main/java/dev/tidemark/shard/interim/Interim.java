@@ -135,6 +135,13 @@ public final class Interim implements ArchivedState, RecordStore {
                 : Future.succeededFuture(requests);
     }
 
+    @Override
+    public Future<List<StoredRequest>> requestsWithKeys(LiveStream stream, int stripe) {
+        return end(stream, table.of(stream.id())).stripes().get(stripe).lacksKeys()
+                ? Future.failedFuture(InterimLimits.needsTier(stream.name()))
+                : requests(stream, stripe);
+    }
+
     private static Event withSequence(StreamEnd end) {
         Position id = end.count().watermark();
         EventExtras extras = new EventExtras(null, null, List.of(), end.sequence());

@@ -130,6 +130,26 @@ class EndTextTest {
     }
 
     @Test
+    void olderKeysAreLeftOutFirstAndStayMissingInACopy() {
+        long nowMs = EventId.EPOCH_MS + StoredRequest.NEWEST_KEYS_MS;
+        RequestIds ids = RequestIds.of(List.of(new Position(nowMs, 0)));
+        List<StoredRequest> kept = List.of(
+                new StoredRequest(new Producer("p", 0, 0), null, ids, EventId.EPOCH_MS),
+                new StoredRequest(Producer.idempotencyKey("recent"), null, ids, nowMs - StoredRequest.KEY_MS),
+                new StoredRequest(Producer.idempotencyKey("newest"), null, ids, nowMs));
+        List<StoredRequest> all = new ArrayList<>(kept);
+        for (int i = 0; i < 6_000; i++) {
+            all.add(new StoredRequest(Producer.idempotencyKey("k" + i), null, ids, nowMs - StoredRequest.KEY_MS - 1));
+        }
+
+        EndText read = EndText.parse("a i b", text(Seeds.random(1), () -> all).format(1, 1));
+
+        assertEquals(kept, read.end().stripes().get(0).requests());
+        assertTrue(read.end().stripes().get(0).lacksKeys());
+        assertEquals(read, EndText.parse("a i b", read.format(1, 2)));
+    }
+
+    @Test
     void aDamagedTextIsRefusedOrReadAndACutOneIsRefused() {
         for (int seed = 0; seed < 5_000; seed++) {
             Random random = Seeds.random(seed);
