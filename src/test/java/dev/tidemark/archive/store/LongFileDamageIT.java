@@ -345,7 +345,7 @@ class LongFileDamageIT {
     private void days(StreamArchive archive, int from, int to) {
         for (int day = from; day < to; day++) {
             byte[] payload = ("secret of day " + day + ".").getBytes(StandardCharsets.UTF_8);
-            events.add(Sample.event(Sample.at(day * DAY_MS, 0), day + 1, payload));
+            events.add(Sample.event(Sample.at(day * DAY_MS, 0), events.size() + 1, payload));
             fold(archive, events.subList(events.size() - 1, events.size()));
         }
         archive.close();
@@ -466,6 +466,32 @@ class LongFileDamageIT {
         assertFalse(bytes.contains("day 2."));
         assertTrue(bytes.contains("day 4."));
         assertEquals(gaps, readAll(archive).gaps());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 5, true", "true, 3, false", "false, 5, false"})
+    void aHorizonInsideAMissingFileAfterALongOneIsReported(boolean isMissing, int day, boolean isReported)
+            throws IOException {
+        Path root = data.archive();
+        days(files.open(root), 0, 5);
+        bounds = FileBounds.DAILY;
+        StreamArchive archive = files.open(root);
+        List<Event> two = Sample.run(5 * DAY_MS, events.size() + 1, 2);
+        events.addAll(two);
+        fold(archive, two);
+        days(archive, 6, 7);
+        if (isMissing) {
+            Files.delete(ArchiveFiles.file(root, 5));
+        }
+        archive = files.open(root);
+        assertEquals(isMissing, !readAll(archive).gaps().isEmpty());
+
+        FolderSweep sweep =
+                archive.sweep(Erasure.NONE.raised(events.get(day).id(), day + 1, Position.ZERO, Sample.DAY));
+        finish(sweep);
+
+        assertEquals(isReported, sweep.trouble().startsWith("a missing file can't be rewritten"), sweep.trouble());
+        sweep.close();
     }
 
     static void sweep(StreamArchive archive, Erasure erasure) throws IOException {
