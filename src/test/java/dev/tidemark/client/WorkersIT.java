@@ -11,6 +11,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.GroupCaller;
 import dev.tidemark.support.proxy.FrontProxy;
@@ -230,6 +231,7 @@ class WorkersIT {
     }
 
     /** With {@code ack_wait} at an hour, only the workers can get back the events of an answer that was cut. */
+    @Nightly
     @Test
     void workersShareAllEventsOverCutsAndAKill() throws Exception {
         GroupCaller group = filled("shared", 600, "{'ack_wait':'1h','max_deliveries':'none'}");

@@ -128,6 +128,7 @@ class CleanStopIT {
                 + whole.size() + " now; the subscriber had " + follower.connections() + " connections");
     }
 
+    @Nightly
     @Test
     void everythingIsFoldedByACleanStop() throws Exception {
         ServerProcess first = server();

@@ -9,6 +9,7 @@ import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Sample;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.FlightGateway;
@@ -259,6 +260,7 @@ class ManyAppendsIT {
                 api.get(Api.stream("java/a")).json().getJsonObject("settings").getString("expire_after"));
     }
 
+    @Nightly
     @Test
     void flightsAreStoredOnceAndInOrderWhileTheServerIsKilled(@TempDir Path dir) {
         try (FlightGateway gateway = new FlightGateway(Sample.lines(Sample.flights(dir)), SERVER::sharedApi)) {

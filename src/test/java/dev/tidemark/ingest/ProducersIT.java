@@ -243,6 +243,7 @@ class ProducersIT {
         });
     }
 
+    @Nightly
     @Test
     void checkpointsCarryProducersThroughManyEventsAndKills() {
         start();

@@ -101,6 +101,7 @@ class ClockIT {
         assertEquals(expected, numbers(events));
     }
 
+    @Nightly
     @Test
     void idsOrderSealingAndFoldingGoOnOverStepsOfHoursInBothDirections() throws Exception {
         clock = dir.resolve("clock");

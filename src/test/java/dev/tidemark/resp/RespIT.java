@@ -10,6 +10,7 @@ import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.TestJvms;
@@ -54,6 +55,7 @@ class RespIT {
 
     // ---- clients that others wrote
 
+    @Nightly
     @Test
     void realClientsReadArchiveAndLiveLogAndGoOnAfterARestart() throws Exception {
         archiveAndLiveLog("orders");

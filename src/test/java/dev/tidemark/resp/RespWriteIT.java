@@ -16,6 +16,7 @@ import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
@@ -495,6 +496,7 @@ class RespWriteIT {
 
     // ---- clients that others wrote
 
+    @Nightly
     @Test
     void workersWithRealClientsGoOnAfterAKillOfTheServer() throws Exception {
         add("jobs", 0, 20);

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
@@ -248,6 +249,7 @@ class RetentionIT {
         return ids;
     }
 
+    @Nightly
     @Test
     void theOldestFilesOfTheArchiveAreRemovedAndEverybodyIsTold() throws InterruptedException {
         create("pruned", "{\"roll\":\"hourly\",\"archive_max_bytes\":\"2MiB\"}");

@@ -10,6 +10,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineRestore;
+import dev.tidemark.support.build.Slow;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.WatchedStore;
@@ -202,6 +203,12 @@ class BackupOfBusyTierTest {
         });
     }
 
+    @Test
+    void verifyRaisesNoAlarmInACluster() throws Exception {
+        verifyRaisesNoAlarm(Plan.Kind.CLUSTER);
+    }
+
+    @Slow
     @ParameterizedTest
     @EnumSource(names = {"SERVER_WITH_TIER", "CLUSTER"})
     void verifyRaisesNoAlarm(Plan.Kind kind) throws Exception {
@@ -234,7 +241,13 @@ class BackupOfBusyTierTest {
         });
     }
 
+    @Test
+    void aRestoredQueueFitsFoldersThatAreListedLater() throws Exception {
+        aRestoredQueueFitsTheRestoredFolders("list s/", 2);
+    }
+
     /** The tier moves on before the queue is read, or before the folders are listed again, or before those are read. */
+    @Slow
     @ParameterizedTest
     @CsvSource({"get s/!1fshared.*seg,1", "list s/,2", "get s/deleted.*seg,1"})
     void aRestoredQueueFitsTheRestoredFolders(String request, int count) throws Exception {

@@ -17,6 +17,7 @@ import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Start;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.support.build.Slow;
 import dev.tidemark.tier.backup.Backup;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -101,6 +102,22 @@ class DeletedDuringBackupsTest {
         }
     }
 
+    @Test
+    void aYoungStreamThatIsBeingDeletedIsLeftOut() throws Exception {
+        aStreamThatEndsAtAnyMomentIsLeftOut("young", End.BEING_DELETED);
+    }
+
+    @Test
+    void aReplacedStreamWithGroupsIsLeftOut() throws Exception {
+        aStreamThatEndsAtAnyMomentIsLeftOut("groups", End.REPLACED);
+    }
+
+    @Test
+    void aDeletedCollectionIsLeftOut() throws Exception {
+        aStreamThatEndsAtAnyMomentIsLeftOut("collection", End.DELETED);
+    }
+
+    @Slow
     @ParameterizedTest
     @CsvSource({
         "plain,DELETED",

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -91,6 +92,12 @@ class EventKeysScriptsTest {
         });
     }
 
+    @Test
+    void keysLastAsLongAfterAStartFromTheTier() throws Exception {
+        allKeysLastAQuarterOfAnHourAndTheNewestAWeek(Plan.Kind.SERVER_WITH_TIER);
+    }
+
+    @Slow
     @ParameterizedTest
     @EnumSource(Plan.Kind.class)
     void allKeysLastAQuarterOfAnHourAndTheNewestAWeek(Plan.Kind kind) throws Exception {
@@ -204,6 +211,7 @@ class EventKeysScriptsTest {
         });
     }
 
+    @Slow
     @Test
     void theNewestKeysAreThoseThatArrivedLast() throws Exception {
         ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {

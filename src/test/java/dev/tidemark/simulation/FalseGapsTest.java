@@ -12,6 +12,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A gap stops readers. So an ordinary fault causes none, and a real loss causes none in the streams that it has spared. */
@@ -37,6 +39,13 @@ class FalseGapsTest {
         FAILOVER
     }
 
+    @ParameterizedTest
+    @EnumSource(Fault.class)
+    void noFaultCausesAGapOnAServerOrInAClusterWithAReplica(Fault fault) throws Exception {
+        oneKindOfFaultCausesNoGapWithDefaultSettings(Plan.Kind.SERVER, fault == Fault.FAILOVER ? 1 : 0, fault);
+        oneKindOfFaultCausesNoGapWithDefaultSettings(Plan.Kind.CLUSTER, 1, fault);
+    }
+
     static Stream<Arguments> installations() {
         return Stream.of(Plan.Kind.values())
                 .flatMap(kind -> Stream.of(0, 1, 2)
@@ -49,6 +58,7 @@ class FalseGapsTest {
      * The fault comes three times: after appends, before any stream is used again, and after reads that have fenced the
      * streams. A restart follows, because a suspicion may only show at the next start.
      */
+    @Slow
     @ParameterizedTest
     @MethodSource("installations")
     void oneKindOfFaultCausesNoGapWithDefaultSettings(Plan.Kind kind, int replicas, Fault fault) throws Exception {

@@ -15,6 +15,7 @@ import dev.tidemark.simulation.machine.Holds;
 import dev.tidemark.simulation.machine.JobKind;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.LogLines;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
@@ -210,7 +211,18 @@ class JointFoldsTest {
         APPEND_AND_FOLD
     }
 
+    @Test
+    void aKillAtAnyPointOfAJobLosesNothing() throws Exception {
+        nothingIsLostAtAnyPointOfAJob(Meanwhile.KILL);
+    }
+
+    @Test
+    void anErasureAtAnyPointOfAJobLosesNothingElse() throws Exception {
+        nothingIsLostAtAnyPointOfAJob(Meanwhile.ERASURE);
+    }
+
     /** Acts before a job's write, at each of its points, and after each of Redis's commands that follow it. */
+    @Slow
     @ParameterizedTest
     @EnumSource(Meanwhile.class)
     void nothingIsLostAtAnyPointOfAJob(Meanwhile meanwhile) throws Exception {

@@ -20,6 +20,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.simulation.ManyFollowsTest.Client;
 import dev.tidemark.simulation.ManyFollowsTest.Messages;
 import dev.tidemark.stream.Expiry;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.time.Instant;
@@ -271,7 +272,18 @@ class LastEventsTest {
         });
     }
 
+    @Test
+    void theLastEventComesAfterAShortCut() throws Exception {
+        theLastEventComesAlthoughTheFollowersNodeWasCutOff(4_000, 0);
+    }
+
+    @Test
+    void theLastEventComesAfterALongCut() throws Exception {
+        theLastEventComesAlthoughTheFollowersNodeWasCutOff(12_000, 100);
+    }
+
     /** The relay of a node that has just returned to the cluster may have no claim at the owner yet. */
+    @Slow
     @ParameterizedTest
     @CsvSource({"4000,0", "4000,300", "12000,0", "12000,100", "12000,700", "20000,0", "20000,1500"})
     void theLastEventComesAlthoughTheFollowersNodeWasCutOff(int cutMs, int laterMs) throws Exception {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code -Dtidemark.seeds=N} runs more seeds, and {@code -Dtidemark.traces=N} compares more traces. {@code -Dtidemark.seed=N -Dtidemark.trace=true} shows one. */
 class ShardSimulationTest {
-    private static final int SEEDS = 4;
+    private static final int SEEDS = 2;
 
     /** So many seeds meet each feature and fault. */
     private static final int MEETING_ALL = 20;

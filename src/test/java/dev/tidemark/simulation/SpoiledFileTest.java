@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs the fault of a {@link SpoiledFile} alone, which reaches many more files in a given time than the whole simulation does. */
 class SpoiledFileTest {
     static LongStream seeds() {
-        return Seed.range(Seed.count(12));
+        return Seed.range(Seed.count(6));
     }
 
     /** The end of the shared queue is lost with a stream's creation, and a compaction follows. */

@@ -14,6 +14,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.stream.Losses;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +111,17 @@ class StoredLossTest {
         first.forEach((kind, gaps) -> assertEquals(gaps, scene.gaps(kind), kind + " " + when));
     }
 
+    @Test
+    void aClustersLossStaysTheSameOverDrainsAndKills() throws Exception {
+        tenDrainsAndKillsMoveNoEndAndAddNoGap(Plan.Kind.CLUSTER, "1KiB", true);
+    }
+
+    @Test
+    void aServersLossStaysTheSameOverKills() throws Exception {
+        tenDrainsAndKillsMoveNoEndAndAddNoGap(Plan.Kind.SERVER, "1KiB", false);
+    }
+
+    @Slow
     @ParameterizedTest
     @CsvSource({
         "CLUSTER,none,true",

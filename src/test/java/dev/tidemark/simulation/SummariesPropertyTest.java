@@ -22,6 +22,7 @@ import dev.tidemark.search.KeyIndexes;
 import dev.tidemark.search.ScanCount;
 import dev.tidemark.search.Stats;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -38,6 +39,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -52,6 +54,17 @@ class SummariesPropertyTest {
     private Random random;
     private final List<Position> appended = new ArrayList<>();
 
+    @Test
+    void bothAreRightWithStripes() throws Exception {
+        bothEqualAPlainComputation(Plan.Kind.SERVER, "stripes", "3");
+    }
+
+    @Test
+    void bothAreRightWithPruning() throws Exception {
+        bothEqualAPlainComputation(Plan.Kind.SERVER, "archive_max_age", "2h");
+    }
+
+    @Slow
     @ParameterizedTest
     @CsvSource({
         "SERVER, stripes, 1",

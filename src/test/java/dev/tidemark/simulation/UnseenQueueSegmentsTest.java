@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.support.build.Slow;
 import dev.tidemark.tier.ContentList;
 import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
@@ -106,6 +107,12 @@ class UnseenQueueSegmentsTest {
         assertEquals("", s.figures().tier().warning());
     }
 
+    @Test
+    void theOnlyCopyStaysAlsoIfItAppearsAfterACompaction() throws Exception {
+        theOnlyCopyStaysAndIsNamed(Plan.Kind.CLUSTER, true);
+    }
+
+    @Slow
     @ParameterizedTest
     @CsvSource({"CLUSTER, false", "CLUSTER, true", "SERVER_WITH_TIER, false", "SERVER_WITH_TIER, true"})
     void theOnlyCopyStaysAndIsNamed(Plan.Kind kind, boolean appearsAfterACompaction) throws Exception {

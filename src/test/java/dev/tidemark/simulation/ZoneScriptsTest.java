@@ -18,6 +18,7 @@ import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -240,6 +241,12 @@ class ZoneScriptsTest {
 
     // ---- a slow bucket
 
+    @Test
+    void withASlowBucketAndAReplicaAppendsResume() throws Exception {
+        withASlowBucketAppendsResumeAfterARestartOfRedis(1);
+    }
+
+    @Slow
     @ParameterizedTest
     @ValueSource(ints = {1, 0})
     void withASlowBucketAppendsResumeAfterARestartOfRedis(int replicas) throws Exception {

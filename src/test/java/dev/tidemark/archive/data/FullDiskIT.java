@@ -98,6 +98,7 @@ class FullDiskIT {
         }
     }
 
+    @Nightly
     @Test
     void deletionExpiryAndRetentionUseTheRoomThatFoldsLeave() throws IOException {
         Path data = dir.resolve("data");

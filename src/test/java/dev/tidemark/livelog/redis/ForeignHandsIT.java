@@ -328,6 +328,7 @@ class ForeignHandsIT {
 
     // ---- taken out while the server is down
 
+    @Nightly
     @Test
     void whatIsTakenOutWhileTheServerIsDownIsAGapForAllReadersAndTheFoldGoesOn() {
         takeOutWhileDown(Taken.ofOneStream());

@@ -12,6 +12,7 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.FollowConnection;
 import dev.tidemark.support.load.Numbers;
 import java.time.Duration;
@@ -73,6 +74,7 @@ class HandOverIT {
         }
     }
 
+    @Nightly
     @Test
     @Timeout(Waiting.TEST_DEADLINE_S)
     void everyHandOverFromHistoryToLiveIsWithoutGapAndWithoutRepeat() throws Exception {

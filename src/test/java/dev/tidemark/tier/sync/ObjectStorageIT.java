@@ -75,6 +75,7 @@ class ObjectStorageIT {
         }
     }
 
+    @Nightly
     @Test
     void oldFilesLeaveTheDiskAndTrimsWaitForTheCopy() throws Exception {
         Path tier = dir.resolve("tier");
