@@ -153,7 +153,7 @@ final class KeyIndex {
             Position high = down ? from : range.end();
             loop.post(() -> Future.succeededFuture()
                     .compose(v -> KeyScan.of(range, low, high, down, loop))
-                    .compose(scan -> roomFor(range, scan).compose(roomy -> owner.workers.call(() -> add(scan))))
+                    .compose(scan -> take(range, scan))
                     .onComplete(this::stepped));
         }
         waiting.add(result -> loop.post(() -> stepped.handle(result)));
@@ -167,8 +167,19 @@ final class KeyIndex {
         }
     }
 
-    /** Copies the table if the rows might not fit. The copy keeps the latest replaced entries, for readers that are under way. */
-    private Future<?> roomFor(KeyRange range, KeyScan scan) {
+    private Future<Skipped> take(KeyRange range, KeyScan scan) {
+        KeyTable known;
+        synchronized (owner) {
+            known = table;
+        }
+        return owner.workers
+                .call(() -> scan.rowsFor(known))
+                .compose(rows ->
+                        roomFor(range, scan, rows.size()).compose(roomy -> owner.workers.call(() -> add(scan, rows))));
+    }
+
+    /** Copies the table if it has no room for more entries. The copy keeps the latest replaced entries, for readers that are under way. */
+    private Future<?> roomFor(KeyRange range, KeyScan scan, int more) {
         KeyTable old;
         Position end;
         int capacity;
@@ -177,7 +188,7 @@ final class KeyIndex {
                 throw new KeyIndexes.Dropped();
             }
             old = table;
-            int more = (int) scan.rows.stream().filter(row -> row.key() != null).count();
+
             if (old.size() + more <= old.capacity()) {
                 var unused = owner.reserve(this, range, bytes(old.capacity(), scan), bytes(old.capacity(), scan));
                 return Future.succeededFuture();
@@ -185,8 +196,9 @@ final class KeyIndex {
             int recent = scan.descending ? 0 : old.keys() / 4;
             end = recent == 0 ? through : Position.max(earliestEnd, old.position(old.size() - 1 - recent));
             int needed = old.keys() + recent + more;
-            long granted = owner.reserve(
-                    this, range, bytes(needed + old.keys() / 16, scan), bytes(old.keys() + old.keys() / 2, scan));
+            int least = scan.descending ? needed : needed + old.keys() / 16;
+            int wanted = scan.descending ? roundedUp(needed) : old.keys() + old.keys() / 2;
+            long granted = owner.reserve(this, range, bytes(least, scan), bytes(wanted, scan));
             capacity = (int) ((granted - bytes(0, scan)) / KeyTable.ENTRY_BYTES);
         }
         return owner.workers.call(() -> old.copy(capacity, end)).map(copy -> {
@@ -198,24 +210,28 @@ final class KeyIndex {
         });
     }
 
+    /** The next of 2, 3, 4, 6, 8, 12 and so on. So the size of a new index depends on its keys, and not on its steps. */
+    private static int roundedUp(int entries) {
+        int unit = Math.max(1, Integer.highestOneBit(entries) / 2);
+        return (entries + unit - 1) / unit * unit;
+    }
+
     private long bytes(int capacity, KeyScan scan) {
         int spans =
                 Math.min(Spans.MAX, keyless.all().size() + scan.keyless.all().size());
         return BASE_BYTES + (long) capacity * KeyTable.ENTRY_BYTES + (long) spans * Spans.SPAN_BYTES;
     }
 
-    private Skipped add(KeyScan scan) {
+    private Skipped add(KeyScan scan, List<KeyScan.Row> rows) {
         synchronized (owner) {
             if (isDropped) {
                 throw new KeyIndexes.Dropped();
             }
-            int count = scan.rows.size();
-            for (int i = 0; i < count; i++) {
-                KeyScan.Row row = scan.rows.get(scan.descending ? count - 1 - i : i);
-                Key key = row.key();
-                if (key != null && scan.descending) {
+            for (KeyScan.Row row : rows) {
+                Key key = Objects.requireNonNull(row.key());
+                if (scan.descending) {
                     table.prepend(key.high(), key.low(), row.ms(), row.seq());
-                } else if (key != null) {
+                } else {
                     table.append(key.high(), key.low(), row.ms(), row.seq());
                 }
             }
@@ -228,7 +244,7 @@ final class KeyIndex {
                 keyless = keyless.and(scan.keyless);
             }
             damage = Stream.concat(damage.stream(), scan.damage.stream()).toList();
-            return new Skipped(count, scan.bytes, 0);
+            return new Skipped(scan.rows.size(), scan.bytes, 0);
         }
     }
 }

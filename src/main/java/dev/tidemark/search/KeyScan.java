@@ -13,7 +13,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the keys of the next few megabytes of a range, for an index. Used once, on a reader's event loop. */
@@ -86,6 +88,22 @@ final class KeyScan {
             keyless = runsWithoutKey();
             return Future.succeededFuture(this);
         });
+    }
+
+    /** The rows that a table needs, in the order of the scan. Downwards, those are the newest rows of the keys that it lacks. */
+    List<Row> rowsFor(KeyTable table) {
+        if (!descending) {
+            return rows.stream().filter(row -> row.key != null).toList();
+        }
+        List<Row> newest = new ArrayList<>();
+        Set<Key> seen = new HashSet<>();
+        for (int i = rows.size() - 1; i >= 0; i--) {
+            Key key = rows.get(i).key;
+            if (key != null && !table.has(key) && seen.add(key)) {
+                newest.add(rows.get(i));
+            }
+        }
+        return newest;
     }
 
     private Spans runsWithoutKey() {

@@ -54,6 +54,10 @@ final class KeyTable {
         return replacedBy.length;
     }
 
+    boolean has(Key key) {
+        return slots[slotOf(key.high(), key.low())] != NONE;
+    }
+
     /** Adds an event after all others. */
     void append(long high, long low, long ms, long seq) {
         int slot = slotOf(high, low);

@@ -203,7 +203,8 @@ class SummariesScriptsTest {
                 bytes.add(memory.bytes(MemoryUse.KEY_INDEXES));
             });
         }
-        assertTrue(bytes.get(0) > 0 && bytes.get(1) <= 1.1 * bytes.get(0), bytes::toString);
+        assertTrue(bytes.get(0) > 0 && bytes.get(0) < 3_000 * 64, bytes::toString);
+        assertEquals(bytes.get(0), bytes.get(1));
     }
 
     @Test
