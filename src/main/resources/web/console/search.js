@@ -105,14 +105,15 @@ export class Search {
 
   /** Says how far the search has come, and what it may have missed. */
   get report() {
-    const { backwards, looked, at, complete, incomparable } = this.pages;
+    const { backwards, looked, at, complete, incomparable, newestBy } = this.pages;
     const way = backwards ? 'back' : 'up';
     const end = `, ${way} to the stream’s ${backwards ? 'beginning' : 'end'}`;
     const reached = this.state === 'ended' && complete ? end : at === undefined ? '' : `, ${way} to ${dateTime(at)}`;
     const none = this.isFurther ? 'no further match' : 'no match';
     const matches = this.matches === 0 ? none : this.matches === 1 ? '1 match' : `${count(this.matches)} matches`;
     const arrived = this.#arrived > 0 && !this.isFurther ? ` (${count(this.#arrived)} new)` : '';
-    const result = `Looked at ${events(looked)}${reached}: ${matches}${arrived}`;
+    // The server reads an event again if it has to index the keys first.
+    const result = `Looked at ${newestBy ? 'the keys' : events(looked)}${reached}: ${matches}${arrived}`;
     const sentence = {
       running: looked === 0 ? 'Searching.' : `Searching. ${result} so far.`,
       stopped: `Stopped. ${result} so far.`,

@@ -421,6 +421,7 @@ class ConsoleSearchIT {
         load(SERVER.url() + "/#stream=state&newest=%40.id&search="
                 + URLEncoder.encode("@.n < 600 && @.kind == \"<b>1\"", StandardCharsets.UTF_8));
         page.awaits("rows().length === 17");
+        page.awaitText("Looked at the keys, back to the stream’s beginning: 17 matches.");
         page.click(".count-by");
         page.awaits(
                 "document.querySelector('.keys')?.innerText.replace(/\\s+/g, ' ') === '<b>0 200 <b>1 200 <b>2 200'");
