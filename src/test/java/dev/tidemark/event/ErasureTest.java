@@ -8,11 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Sample;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -62,6 +66,53 @@ class ErasureTest {
         assertFalse(aged.lowered(Position.ZERO, 0, Position.ZERO).lacksRequestsOf(aged));
     }
 
+    /** A source's history and one later event, with copies up to a position. */
+    private static ErasedCopies copiesThrough(Position lastCopy) {
+        return ErasedCopies.of(
+                new Generation(1), new ErasedCopies.Source(at(1), new TreeSet<>(Set.of(at(3))), lastCopy));
+    }
+
+    @Test
+    void aRequestForPrunedEventsNeedsARecordToo() {
+        assertFalse(Erasure.NONE.needsRecord());
+        assertTrue(Erasure.NONE.with(at(1), 1).needsRecord());
+        Erasure ofPruned = Erasure.NONE.requested(at(1));
+        assertTrue(ofPruned.isEmpty() && ofPruned.needsRecord());
+    }
+
+    /** Readers cache events by that number. */
+    @Test
+    void eachErasureAboveTheHorizonMakesANewRevision() {
+        Random random = new Random(2);
+        for (int run = 0; run < 1_000; run++) {
+            Erasure erasure = Erasure.NONE;
+            Set<Long> revisions = new HashSet<>(List.of(0L, erasure.revision()));
+            for (int step = 1; step <= 8; step++) {
+                Erasure before = erasure;
+                erasure = before.raised(at(step * random.nextInt(2)), step, Position.ZERO, 1);
+                erasure = random.nextBoolean()
+                        ? erasure.with(at(step + 1), 1)
+                        : erasure.with(copiesThrough(at(step + 1)), 1);
+                assertTrue(revisions.add(erasure.revision()), erasure + " after " + before);
+            }
+        }
+    }
+
+    @Test
+    void aRepeatedErasureChangesNothing() {
+        Erasure erasure = Erasure.NONE.raised(at(2), 2, at(3), 1).with(at(5), 2);
+        assertSame(erasure, erasure.with(List.of(at(1), at(5)), 9));
+    }
+
+    @Test
+    void onlyARequestedHorizonReplacesTheErasuresInSources() {
+        Erasure erasure = Erasure.NONE.with(copiesThrough(at(4)), 1);
+        assertTrue(erasure.raised(at(5), 5, at(6), 2).copies().isEmpty());
+        assertEquals(
+                erasure.copies(),
+                erasure.raised(at(5), 5, at(6), 2, Aged.Cause.EVENT_MAX_AGE).copies());
+    }
+
     private static String covered(Erasure erasure) {
         return LongStream.rangeClosed(1, 9)
                 .mapToObj(ms -> erasure.covers(at(ms)) ? "x" : ".")
@@ -76,6 +127,9 @@ class ErasureTest {
         List<UnaryOperator<Erasure>> changes = List.of(
                 before -> before.with(at(7), 100),
                 before -> before.raised(at(2), 2, at(3), 1),
+                before -> before.with(copiesThrough(at(9)), 1),
+                before -> before.recounted(at(2), 3, 1),
+                before -> before.restamped(1),
                 before -> before.withRequestsOf(other, 1));
         for (UnaryOperator<Erasure> change : changes) {
             Erasure swept = erasure.sweptThrough(erasure.stamp(), 50);
@@ -89,7 +143,7 @@ class ErasureTest {
         }
         assertEquals("xx..x.xx.", covered(erasure));
         assertEquals(Map.of(at(8), "cursor"), erasure.proofs());
-        assertEquals(List.of(4, at(8)), List.of(erasure.entries(), erasure.highest()));
+        assertEquals(List.of(6, at(9)), List.of(erasure.entries(), erasure.highest()));
     }
 
     @Test

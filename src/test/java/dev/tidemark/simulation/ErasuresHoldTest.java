@@ -18,6 +18,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.ingest.ProducerHeaders;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -128,6 +130,29 @@ class ErasuresHoldTest {
             s.run(120_000);
             assertEquals(Set.of("<<b>>"), Remains.in(s.world, s.site).keySet());
             assertTrue(s.kept(stream).erasure().isSwept());
+        });
+    }
+
+    @Test
+    void theSearchPassesOtherStreamsAndManyCopies() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.create("all", Map.of("collect", "s"));
+            s.create("a", Map.of());
+            Position unrelated =
+                    s.appendAll("a", List.of("x"), ProducerHeaders.NONE).get(0);
+            List<Position> ids = append(s, "a b");
+            s.flood("s", 5_000);
+            s.run(60_000);
+            s.stop();
+            Path file = SpoiledCopiesTest.oldestFile(s, "all");
+            Moved older = new Moved(s.directory().relativize(file).toString(), Files.readAllBytes(file), ids);
+            s.start();
+            s.call(backend -> backend.erasures().event(new StreamName("a"), ErasingClient.text(unrelated)));
+            erase(s, ids.get(0));
+            s.run(120_000);
+            older.putBack(s);
+            s.run(120_000);
+            assertEquals(Set.of("<<b>>"), Remains.in(s.world, s.site).keySet());
         });
     }
 

@@ -83,6 +83,14 @@ final class RedisFactsTest {
     }
 
     @Test
+    void buffersThatRedisDoesNotCountAreNoUsedMemory() {
+        assertEquals(
+                700,
+                RedisFacts.of(GOOD + "mem_not_counted_for_evict:300\n", "always")
+                        .usedMemory());
+    }
+
+    @Test
     void oldOnesAreRefused() {
         for (String old : new String[] {"6.0.16", "5.0.7", "6.1.240", "2.8.0"}) {
             assertRefused(facts("redis_version:7.0.15", "redis_version:" + old), old, "6.2");

@@ -34,6 +34,7 @@ class ReplicaWaitTest {
     private Deque<String> roles;
 
     private int confirming;
+    private int attached;
     private int knownToSentinels = -1;
     private boolean isRecorded;
     private boolean isElected = true;
@@ -53,6 +54,11 @@ class ReplicaWaitTest {
                                             Character.toString(Character.toLowerCase(name)),
                                             Character.isUpperCase(name) ? 2 : 1))
                                     .toList());
+        }
+
+        @Override
+        public Future<Integer> attached() {
+            return Future.succeededFuture(attached);
         }
 
         @Override
@@ -396,5 +402,71 @@ class ReplicaWaitTest {
 
         assertEquals(
                 2, new ReplicaCount(replicas, redis, 3, Replicas.WAIT_MS).run().result());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, '', 0, false, false",
+        "2, '', 2, true, false",
+        "1, witness, 1, true, false",
+        "0, all, auto, true, true"
+    })
+    void onlyAutoLooksForNewReplicasWithEachWrite(
+            int wanted, String options, String setting, boolean areWanted, boolean looks) {
+        start(wanted, options, "AB");
+        assertEquals(setting, replicas.setting());
+        assertEquals(areWanted, replicas.areWanted());
+        assertEquals(looks, replicas.mustNoticeAtOnce());
+        roles = null;
+        assertTrue(countAll());
+        assertFalse(replicas.mustNoticeAtOnce());
+    }
+
+    @Test
+    void aReplicaThatJoinsCountsBeforeItHasConfirmedAnything() {
+        start(1, "all witness", "A");
+        attached = 2;
+        assertEquals(Verdict.WAITS, write());
+        assertEquals(2, replicas.seen());
+        have("Abc");
+        assertFalse(countAll());
+        assertEquals(3, replicas.seen());
+        attached = 4;
+        assertFalse(countAll());
+        assertEquals(4, replicas.seen());
+        replicas.counted(5, 4);
+        assertEquals(5, replicas.seen());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"all witness, 2", "all witness onePrimary, 1", "all witness sentinels, 1"})
+    void afterAFailoverAnOldPrimaryThatMayTakeWritesIsExpectedAsAReplica(String options, int seen) {
+        start(1, options, "AB");
+        replicas.afterMove();
+        assertEquals(seen, replicas.seen());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+# options              | missing ms | end of the report
+all witness sentinels  | 599999     | folded at once
+all witness sentinels  | 600000     | gone for good, send SENTINEL RESET to each Sentinel
+all witness            | 600000     | restart the nodes with another value of redis.replicas
+all witness onePrimary | 600000     | folded at once
+""")
+    void operatorsLearnHowToRemoveAReplicaThatIsNotForgottenByItself(String options, long missingMs, String end) {
+        start(1, options, "A");
+        isRecorded = true;
+        replicas.counted(0, 1);
+        replicas.voteUnlessAsked(() -> Future.succeededFuture(true));
+        clock.advanceMs(missingMs);
+        assertTrue(replicas.trouble().endsWith(end), replicas::trouble);
+    }
+
+    @Test
+    void aClusterThatNeverHadAReplicaLearnsOfTheCost() {
+        start(1, "all witness", "");
+        isRecorded = true;
+        assertTrue(replicas.trouble().contains("folded at once. That causes many paid requests"), replicas::trouble);
     }
 }

@@ -18,10 +18,15 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The folders of a test of copies, with the commands and servers that an operator would run on them. */
-record CopyScene(Path dir) {
+record CopyScene(Path dir, Function<List<String>, Command> restores) {
+    CopyScene(Path dir) {
+        this(dir, Command::run);
+    }
+
     Path data() {
         return dir.resolve("data");
     }
@@ -66,7 +71,7 @@ record CopyScene(Path dir) {
         List<String> words = new ArrayList<>(
                 List.of("restore", copy.toString(), "--data", restored().toString(), "--accept-loss"));
         words.addAll(List.of(options));
-        return Command.run(words);
+        return restores.apply(words);
     }
 
     Path restored() {
