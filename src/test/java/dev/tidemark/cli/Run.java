@@ -2,7 +2,6 @@ package dev.tidemark.cli;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.cli.terminal.Terminal;
-import dev.tidemark.support.Command;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -13,20 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** One run of a command inside the test: what it is given, and what it printed. */
-public final class Run {
+final class Run {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
     private InputStream in = new ByteArrayInputStream(new byte[0]);
     private boolean onTerminal;
     private boolean outIsTerminal;
     private int linesUntilClosed = Integer.MAX_VALUE;
-
-    /** Runs a command in this JVM, where the mutation tests see it. */
-    public static Command here(List<String> words) {
-        Run run = new Run();
-        int exit = run.command(words.toArray(String[]::new));
-        return new Command(exit, run.outBytes(), run.err());
-    }
 
     @CanIgnoreReturnValue
     Run input(String text) {

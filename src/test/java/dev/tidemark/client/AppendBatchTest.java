@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.client.AppendCall.Kind;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -82,5 +83,21 @@ class AppendBatchTest {
         assertEquals(
                 List.of(false, isSplit, false, isSplit),
                 batch.calls.stream().map(call -> call.endsBatch).toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"409, body_changed, true", "400, bad_body, true", "403, forbidden, false"})
+    void callsWithKeysAreAlsoSplitIfOneKeyHasAnotherBody(int status, String problem, boolean isSplit) {
+        String body = "{\"type\":\"urn:tidemark:problem:%s\",\"stored\":\"unknown\"}".formatted(problem);
+        AppendBatch batch = batch("EVENTS 1 1 key; EVENTS 1 1 key", 99);
+        assertEquals(isSplit, batch.splitsAt(TidemarkException.ofResponse(status, 0, body.getBytes(UTF_8))));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EVENTS 1 1 key, 1, 0", "EVENTS 1 1, 0, 1"})
+    void aDuplicateCountsAsAnEventOnlyForACallWithOneKey(String call, int count, int duplicates) {
+        AppendBatch batch = batch(call, 99);
+        batch.stored(new Acknowledgement(new Appended(0, "EVT1", "EVT1", "c", true, 1), List.of(), Set.of(), ""));
+        assertEquals(new Appended(count, "EVT1", "EVT1", "c", true, duplicates), batch.first.appended);
     }
 }

@@ -389,6 +389,10 @@ final class Backups {
         repeats.forEach(append -> site.owner.await("a repeated append", append.get()));
     }
 
+    ObjectStore store() {
+        return store;
+    }
+
     /** The objects of the backup, for a script that damages them. */
     NavigableMap<String, byte[]> objects() {
         return store.objects;
@@ -396,6 +400,11 @@ final class Backups {
 
     /** Loses the processes, their disks, Redis and the tier, and restores the backup with options. The script starts the server. */
     void restore(boolean acceptsLoss, String... deleted) throws IOException {
+        restore(new OfflineRestore.Options(acceptsLoss, false, false), deleted);
+    }
+
+    /** A cluster ignores the options. */
+    void restore(OfflineRestore.Options options, String... deleted) throws IOException {
         site.killAll();
         world.time.run(1_000);
         world.emptyRedis();
@@ -407,12 +416,7 @@ final class Backups {
             Path data = site.owner.machine.remains();
             var unused = offline(() -> {
                 Disk.deleteTree(data);
-                return OfflineRestore.run(
-                                backup,
-                                data,
-                                new OfflineRestore.Options(acceptsLoss, false, false),
-                                stream -> {},
-                                warnings::add)
+                return OfflineRestore.run(backup, data, options, stream -> {}, warnings::add)
                         .leftOut();
             });
         }

@@ -4,7 +4,6 @@ import static dev.tidemark.tier.backup.CopyScene.verify;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.cli.Run;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -28,7 +27,7 @@ class AgedEventsIT {
 
     @BeforeEach
     void makeScene(@TempDir Path dir) {
-        scene = new CopyScene(dir, Run::here);
+        scene = new CopyScene(dir);
     }
 
     private static void set(ServerProcess server, String setting) {

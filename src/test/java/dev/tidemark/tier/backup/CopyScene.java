@@ -18,15 +18,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The folders of a test of copies, with the commands and servers that an operator would run on them. */
-record CopyScene(Path dir, Function<List<String>, Command> restores) {
-    CopyScene(Path dir) {
-        this(dir, Command::run);
-    }
-
+record CopyScene(Path dir) {
     Path data() {
         return dir.resolve("data");
     }
@@ -71,7 +66,7 @@ record CopyScene(Path dir, Function<List<String>, Command> restores) {
         List<String> words = new ArrayList<>(
                 List.of("restore", copy.toString(), "--data", restored().toString(), "--accept-loss"));
         words.addAll(List.of(options));
-        return restores.apply(words);
+        return Command.run(words);
     }
 
     Path restored() {

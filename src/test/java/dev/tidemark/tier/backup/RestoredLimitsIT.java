@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.cli.Run;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.support.Command;
@@ -40,7 +39,7 @@ class RestoredLimitsIT {
     /** Makes the backup of a server whose clock is 20 days ago, so the streams have grown too old only since then. */
     @BeforeAll
     static void backUp() {
-        scene = new CopyScene(dir, Run::here);
+        scene = new CopyScene(dir);
         try (ServerProcess server = scene.start("TEST_CLOCK_OFFSET", "-20d")) {
             for (int from : new int[] {41, 31}) {
                 for (String stream : List.of("files", "events", "large", "within")) {
@@ -83,7 +82,7 @@ class RestoredLimitsIT {
 
     @Test
     void aLimitThatOnlyTheFilesOnDiskExceedLeavesNothingEither(@TempDir Path in) throws IOException {
-        CopyScene small = new CopyScene(in, Run::here);
+        CopyScene small = new CopyScene(in);
         try (ServerProcess server = small.start("TEST_FILE_BYTES", "none")) {
             new PastDays(1).archive(server.api(), "s", 20, 0);
             small.backUp(server).succeeded();
@@ -96,7 +95,7 @@ class RestoredLimitsIT {
 
     @Test
     void aLifetimeThatIsOverNeedsTheChoiceToo(@TempDir Path in) throws IOException {
-        CopyScene ended = new CopyScene(in, Run::here);
+        CopyScene ended = new CopyScene(in);
         try (ServerProcess server = ended.start("TEST_CLOCK_OFFSET", "-2d")) {
             Api api = server.api();
             for (String stream : List.of("dated", "finished", "open", "lasting")) {
@@ -172,7 +171,7 @@ class RestoredLimitsIT {
                 tier: {url: '%s'}
                 cluster: {name: restored, shards: 1, secret: the-secret-of-the-restored-cluster, listen: '127.0.0.1:%d'}
                 """.formatted(tier.toUri(), TestJvms.freePort()));
-        return Run.here(Stream.concat(
+        return Command.run(Stream.concat(
                         Stream.of("cluster", "restore", from.backup().toString(), "--config", configuration.toString()),
                         Stream.of(options))
                 .toList());
