@@ -33,6 +33,7 @@ import dev.tidemark.loadtest.compare.streams.QuietRun;
 import dev.tidemark.loadtest.compare.streams.StreamsRun;
 import dev.tidemark.loadtest.compare.summaries.SummariesRun;
 import dev.tidemark.loadtest.compare.systems.Comparison;
+import dev.tidemark.loadtest.compare.wide.WideRun;
 import java.io.IOException;
 import java.util.List;
 
@@ -66,6 +67,13 @@ final class Runs {
                             + String.join(",", SinglesRun.PEERS) + " --rows " + String.join(",", SinglesRun.ROWS))
                     .peers(SinglesRun.PEERS)
                     .rows(SinglesRun.ROWS),
+            new Run("wide", section("Everyday jobs", options -> new WideRun(options).run()), """
+                    commands and clients beside their limits, on --events and on --streams small ones; the worst first
+                    --rows LIST          only these jobs
+                    """)
+                    .defaults("--rounds 2 --events 1000000 --streams 3000 --rows " + String.join(",", WideRun.ROWS))
+                    .fixed("--payloads flights")
+                    .rows(WideRun.ROWS),
             DEFAULT,
             new Run("streams", Runs::busyStreams, """
                     without a number: many busy streams. Tidemark's turns take --jit and --sustained seconds

@@ -59,7 +59,8 @@ public final class Launcher {
                 .normalize();
     }
 
-    static synchronized Path script(Tidemark.Start start) throws IOException {
+    /** The path of a build's launcher. */
+    public static synchronized Path script(Tidemark.Start start) throws IOException {
         Path jar = start.jar();
         if (comesWith(jar)) {
             return own(jar);
