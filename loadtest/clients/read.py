@@ -1,4 +1,4 @@
-"""Adds up the distances of all flights for `loadtest/compare --wide`. The argument is a server's address, or a file of its events."""
+"""Adds up the distances of flights for `loadtest/compare --wide`, from a server's address or a file of its events."""
 
 import json
 import sys
