@@ -188,7 +188,6 @@ final class KeyIndex {
                 throw new KeyIndexes.Dropped();
             }
             old = table;
-
             if (old.size() + more <= old.capacity()) {
                 var unused = owner.reserve(this, range, bytes(old.capacity(), scan), bytes(old.capacity(), scan));
                 return Future.succeededFuture();

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the keys of the next few megabytes of a range, for an index. Used once, on a reader's event loop. */
+/** Reads the keys of the next few megabytes of a range, for an index. Used once: on a reader's event loop, and then on a worker. */
 final class KeyScan {
     private static final long STEP_BYTES = Search.SLICE_BYTES * Skipped.DISCOUNT / 2;
 

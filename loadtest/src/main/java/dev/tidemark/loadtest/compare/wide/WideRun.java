@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 public final class WideRun {
     public static final List<String> ROWS =
-            Stream.concat(SmallStreams.ROWS.stream(), LongStream.ROWS.stream()).toList();
+            Stream.concat(SmallStreams.ROWS.stream(), OneStream.ROWS.stream()).toList();
 
     private static final int SMALL_EVENTS = 1_000;
     private static final int SMALL_STREAMS = 10;
@@ -39,9 +39,9 @@ public final class WideRun {
     }
 
     public String run() throws IOException, InterruptedException {
-        if (!Collections.disjoint(options.rows(), LongStream.ROWS)) {
-            longStream(options.events(), false);
-            longStream(SMALL_EVENTS, true);
+        if (!Collections.disjoint(options.rows(), OneStream.ROWS)) {
+            oneStream(options.events(), false);
+            oneStream(SMALL_EVENTS, true);
         }
         if (!Collections.disjoint(options.rows(), SmallStreams.ROWS)) {
             smallStreams(options.streams());
@@ -54,9 +54,9 @@ public final class WideRun {
         return "Figures are medians of turns, with the lowest and highest ratio in brackets.\n\n" + table;
     }
 
-    private void longStream(int events, boolean isSmall) throws IOException, InterruptedException {
+    private void oneStream(int events, boolean isSmall) throws IOException, InterruptedException {
         try (Workbench bench = new Workbench(options)) {
-            LongStream stream = new LongStream(options.payload(), events);
+            OneStream stream = new OneStream(options.payload(), events);
             stream.fill(bench);
             for (Row row : stream.rows()) {
                 boolean lacksStart = isSmall

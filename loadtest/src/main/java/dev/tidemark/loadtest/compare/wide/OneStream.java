@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** The jobs on one stream of flights. */
-final class LongStream {
+final class OneStream {
     static final List<String> ROWS =
             List.of("append", "import", "export", "read", "consume", "search", "js-read", "python-read");
 
@@ -22,7 +22,7 @@ final class LongStream {
     private final int count;
     private final int jobs;
 
-    LongStream(Events flights, int count) {
+    OneStream(Events flights, int count) {
         this.flights = flights;
         this.count = count;
         jobs = Math.max(1, count / 100);
