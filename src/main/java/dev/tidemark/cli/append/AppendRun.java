@@ -40,8 +40,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Used by one thread; {@link #report} and {@link #isUnreachable} may be called by another.
  */
 public final class AppendRun {
-    static final int BATCH_LINES_MAX = 1_000;
-    static final int BATCH_BYTES_MAX = 1 << 20;
+    /** The server's default limit of one request. */
+    private static final int BATCH_LINES_MAX = 10_000;
+
+    private static final int BATCH_BYTES_MAX = 1 << 20;
     /** Extra time for a try that begins just before the end. If such a try were cut short, its outcome would stay unknown. */
     private static final Duration LAST_TRY = Duration.ofMinutes(1);
     /** Least duration of an outage that is reported. */
@@ -55,8 +57,7 @@ public final class AppendRun {
     /** A gateway also sends 408 for a server that is slow to respond, so a batch is repeated once. */
     private static final int SLOW_TRIES = 2;
 
-    // The server's default limits of one request.
-    private static final int KEYED_LINES_MAX = 10_000;
+    /** The server's default limit of one request. */
     private static final int KEYED_BYTES_MAX = 16 << 20;
 
     private static final int NOT_UNDERSTOOD = 400;
@@ -172,7 +173,7 @@ public final class AppendRun {
     /** Sends all lines in one request with an idempotency key. Batches would end at other lines in each run. */
     void sendAsOne(String idempotencyKey) {
         key = idempotencyKey;
-        batchLinesMax = KEYED_LINES_MAX;
+
         batchBytesMax = KEYED_BYTES_MAX;
     }
 
@@ -352,7 +353,7 @@ public final class AppendRun {
             if (lines.size() >= batchLinesMax || lineBytes + good.size() > batchBytesMax) {
                 if (key != null) {
                     throw ended(CommandFailure.refused("--idempotency-key sends one request, of at most "
-                            + KEYED_LINES_MAX + " lines and " + (KEYED_BYTES_MAX >> 20) + " MiB"));
+                            + BATCH_LINES_MAX + " lines and " + (KEYED_BYTES_MAX >> 20) + " MiB"));
                 }
                 sendLines(fitsTheLine);
             }

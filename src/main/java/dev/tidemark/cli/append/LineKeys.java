@@ -42,6 +42,9 @@ final class LineKeys {
     /** The line with its key, if it has one. Null if it needs a key and has no valid one. */
     Batch.@Nullable Line of(Batch.Line line) {
         byte[] bytes = line.bytes();
+        if (isInEnvelope && !mayNameKey(bytes)) {
+            return line;
+        }
         boolean isJson = new JsonScanner(bytes).isOneValue(0, bytes.length);
         String key = isJson ? path.textIn(bytes) : null;
         if (isInEnvelope) {
@@ -51,6 +54,12 @@ final class LineKeys {
                 ? null
                 : line.withKey(
                         ("\"" + EventKey.NAME + "\":" + JsonText.quote(key) + ",").getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** False for most envelopes, which spares them the parser. A name may be written with escapes. */
+    private static boolean mayNameKey(byte[] envelope) {
+        String text = new String(envelope, StandardCharsets.ISO_8859_1);
+        return text.contains(EventKey.NAME) || text.contains("\\u");
     }
 
     /** The reason why {@link #of} has returned null. */

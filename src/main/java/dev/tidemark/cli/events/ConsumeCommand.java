@@ -9,6 +9,7 @@ import dev.tidemark.client.Postponement;
 import dev.tidemark.event.settings.Units;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,6 +29,9 @@ import picocli.CommandLine.Spec;
 public final class ConsumeCommand extends StreamCommand {
     /** Time for which the last acknowledgements are tried when the process is stopped, and for the response to one try. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Each take waits for the server's disk, which takes far longer than printing an event. */
+    private static final int PRINTED_AT_ONCE = 500;
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -52,8 +56,11 @@ public final class ConsumeCommand extends StreamCommand {
             description = "Name of this consumer, which no other running one may have (default: a random one).")
     private @Nullable String consumer;
 
-    @Option(names = "--max", paramLabel = "N", description = "Take up to so many events at once (default: 1).")
-    private int max = 1;
+    @Option(
+            names = "--max",
+            paramLabel = "N",
+            description = "Take up to so many events at once (default: 1 with COMMAND, else " + PRINTED_AT_ONCE + ").")
+    private @Nullable Integer max;
 
     @Option(
             names = "--concurrency",
@@ -168,7 +175,8 @@ public final class ConsumeCommand extends StreamCommand {
         Duration waitMax = waitLimit.time();
         options = waitMax == null ? options : options.waiting(waitMax);
         try {
-            return options.max(max).concurrency(concurrency);
+            return options.max(Objects.requireNonNullElse(max, command.isEmpty() ? PRINTED_AT_ONCE : 1))
+                    .concurrency(concurrency);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--" + e.getMessage());
         }

@@ -14,6 +14,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.json.ImportedType;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -49,8 +50,10 @@ public final class ExportCommand extends StreamCommand {
     /** Tries for a page whose response breaks off. */
     private static final int PAGE_TRIES = 5;
 
-    private static final List<String> KEPT = List.of("id", "time", "content_type", "headers", "text", "base64");
-    private static final List<String> KEPT_OF_FINISH = List.of("id", "time");
+    /** The members that an envelope takes from its event as they are. */
+    private static final List<String> KEPT = List.of("content_type", "headers", "text", "base64");
+
+    private static final byte[] NOTHING = {};
 
     private long printed;
     /** The cursor of the last event that was printed; null before the first. */
@@ -211,50 +214,67 @@ public final class ExportCommand extends StreamCommand {
      */
     private static byte[] envelope(byte[] event, BooleanSupplier isNotice) {
         JsonFields fields = JsonFields.of(event);
-        List<String> members = new ArrayList<>();
+        StringBuilder members = new StringBuilder("{");
         boolean isFinish = fields.isTrue("finish");
-        for (String key : isFinish ? KEPT_OF_FINISH : KEPT) {
-            boolean isOfRedis = key.equals("id") && fields.text(key, "").indexOf('-') > 0;
-            byte[] value = fields.raw(isOfRedis ? "at" : key);
-            if (isOfRedis) {
-                members.add(member(ExportNotes.REDIS_ID, "\"" + fields.text(key, "") + "\""));
-            }
+        String id = fields.text("id", "");
+        boolean isOfRedis = id.indexOf('-') > 0;
+        members.append(isOfRedis ? "\"" + ExportNotes.REDIS_ID + "\":\"" : "\"id\":\"")
+                .append(id)
+                .append("\",");
+        String time = fields.text(isOfRedis ? "at" : "time");
+        if (time != null) {
+            // A Unix time of ten digits would be read as seconds.
+            members.append("\"time\":\"")
+                    .append(Instant.ofEpochMilli(Long.parseLong(time)))
+                    .append("\",");
+        }
+        for (String key : isFinish ? List.<String>of() : KEPT) {
+            byte[] value = fields.raw(key);
             if (value != null) {
-                members.add(member(isOfRedis ? "time" : key, new String(value, StandardCharsets.UTF_8)));
+                members.append('"')
+                        .append(key)
+                        .append("\":")
+                        .append(new String(value, StandardCharsets.UTF_8))
+                        .append(',');
             }
         }
         byte[] data = fields.raw("data");
         if (data == null) {
-            return line(members);
+            members.setLength(members.length() - 1);
+            return line(members, NOTHING);
         }
         if (isFinish) {
-            members.add("\"finish\":" + JsonText.quote(JsonFields.of(data).text("reason", "")));
-            return line(members);
+            return line(
+                    members.append("\"finish\":")
+                            .append(JsonText.quote(JsonFields.of(data).text("reason", ""))),
+                    NOTHING);
         }
         String imported = ImportedType.of(fields.text("content_type", ""), data);
         boolean isLookalike = ReservedType.isErased(imported)
                 ? !fields.isTrue("erased")
                 : ReservedType.isNotice(imported) && !isNotice.getAsBoolean();
         if (ImportLines.isBareValue(data) && !isLookalike) {
-            members.add("\"data\":" + new String(data, StandardCharsets.UTF_8));
-            return line(members);
+            return line(members.append("\"data\":"), data);
         }
         // Use Base64: white space around the value or between its lines would get lost, and an import would mistake a
         // lookalike for a blank or a notice.
         if (!fields.has("content_type")) {
-            members.add("\"content_type\":\"application/json\"");
+            members.append("\"content_type\":\"application/json\",");
         }
-        members.add("\"base64\":\"" + Base64.getEncoder().encodeToString(data) + "\"");
-        return line(members);
+        return line(
+                members.append("\"base64\":\"")
+                        .append(Base64.getEncoder().encodeToString(data))
+                        .append('"'),
+                NOTHING);
     }
 
-    /** A member of an envelope. Times are written in RFC 3339, because a Unix time of ten digits would be read as seconds. */
-    private static String member(String name, String json) {
-        return "\"" + name + "\":"
-                + (name.equals("time") ? "\"" + Instant.ofEpochMilli(Long.parseLong(json)) + "\"" : json);
-    }
-
-    private static byte[] line(List<String> members) {
-        return ("{" + String.join(",", members) + "}\n").getBytes(StandardCharsets.UTF_8);
+    private static byte[] line(StringBuilder begun, byte[] lastValue) {
+        byte[] head = begun.toString().getBytes(StandardCharsets.UTF_8);
+        return ByteBuffer.allocate(head.length + lastValue.length + 2)
+                .put(head)
+                .put(lastValue)
+                .put((byte) '}')
+                .put((byte) '\n')
+                .array();
     }
 }

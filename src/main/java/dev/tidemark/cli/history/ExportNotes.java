@@ -23,6 +23,9 @@ public final class ExportNotes {
     /** Enough bytes for the member with the longest id. */
     private static final int START_BYTES = 64;
 
+    private static final byte[] GAP_START = (GAP + "{").getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] REDIS_ID_START = ("{\"" + REDIS_ID).getBytes(StandardCharsets.US_ASCII);
+
     private ExportNotes() {}
 
     /** The line for a gap, without its end. */
@@ -36,7 +39,7 @@ public final class ExportNotes {
     }
 
     public static boolean isGap(byte[] line) {
-        return start(line).startsWith(GAP + "{");
+        return startsWith(line, GAP_START);
     }
 
     /** True for a gap, and for a blank line. */
@@ -46,7 +49,11 @@ public final class ExportNotes {
 
     /** Removes {@code redis_id} from an envelope, because the server doesn't accept that member. */
     public static byte[] withoutRedisId(byte[] line) {
-        Matcher member = WITH_REDIS_ID.matcher(start(line));
+        if (!startsWith(line, REDIS_ID_START)) {
+            return line;
+        }
+        Matcher member = WITH_REDIS_ID.matcher(
+                new String(line, 0, Math.min(line.length, START_BYTES), StandardCharsets.ISO_8859_1));
         if (!member.lookingAt()) {
             return line;
         }
@@ -55,7 +62,7 @@ public final class ExportNotes {
         return rest;
     }
 
-    private static String start(byte[] line) {
-        return new String(line, 0, Math.min(line.length, START_BYTES), StandardCharsets.ISO_8859_1);
+    private static boolean startsWith(byte[] line, byte[] start) {
+        return line.length >= start.length && Arrays.equals(line, 0, start.length, start, 0, start.length);
     }
 }

@@ -3,14 +3,13 @@ package dev.tidemark.client.wire;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The top-level members of one JSON object, as raw bytes. So a payload stays exactly as it was sent, with every digit of every number. A member is decoded only
- * when its text is requested. Immutable as long as no caller changes the returned bytes.
+ * when its text is requested. Immutable.
  */
 public final class JsonFields {
     /** Thrown for JSON that isn't of the expected form. */
@@ -25,29 +24,82 @@ public final class JsonFields {
     /** The member whose bytes include the white space around its value, because a signature covers that too. */
     private static final String PAYLOAD = "data";
 
-    private final Map<String, byte[]> values = new LinkedHashMap<>();
+    // A member's row in marks: the hash code of its name, the start and end of the name's token, and those of the
+    // value.
+    private static final int HASH = 0;
+    private static final int NAME_FROM = 1;
+    private static final int NAME_TO = 2;
+    private static final int FROM = 3;
+    private static final int TO = 4;
+    private static final int WIDTH = 5;
 
-    private JsonFields() {}
+    private final byte[] json;
+    private int[] marks = new int[6 * WIDTH];
+    private int marked;
+
+    private JsonFields(byte[] json) {
+        this.json = json;
+    }
 
     /**
      * Reads one JSON object.
      *
+     * @param json not copied, so nobody may change it
      * @throws Malformed if {@code json} isn't one object
      */
     public static JsonFields of(byte[] json) {
-        JsonFields fields = new JsonFields();
-        Scan scan = new Scan(json);
+        JsonFields fields = new JsonFields(json);
+        Scan scan = new Scan(json, 0, json.length);
         scan.expect('{');
         if (!scan.skipIf('}')) {
             do {
-                String key = JsonText.string(json, scan.skipValue(), scan.at);
-                scan.expect(':');
-                fields.values.putIfAbsent(key, key.equals(PAYLOAD) ? scan.valueWithSpace() : scan.value());
+                fields.mark(scan);
             } while (scan.skipIf(','));
             scan.expect('}');
         }
         scan.expectEnd();
         return fields;
+    }
+
+    /** Passes the next member. */
+    private void mark(Scan scan) {
+        if (marked == marks.length) {
+            marks = Arrays.copyOf(marks, 2 * marked);
+        }
+        marks[marked + NAME_FROM] = scan.skipValue();
+        marks[marked + NAME_TO] = scan.at;
+        marks[marked + HASH] = JsonText.hashCode(json, marks[marked + NAME_FROM], scan.at);
+        scan.expect(':');
+        int afterColon = scan.at;
+        marks[marked + FROM] = scan.skipValue();
+        if (isNamed(marked, PAYLOAD)) {
+            marks[marked + FROM] = afterColon;
+            scan.skipSpace();
+        }
+        marks[marked + TO] = scan.at;
+        marked += WIDTH;
+    }
+
+    /** The row of the first member with a name; -1 if there is none. */
+    private int find(String key) {
+        for (int row = 0; row < marked; row += WIDTH) {
+            if (isNamed(row, key)) {
+                return row;
+            }
+        }
+        return -1;
+    }
+
+    private boolean isNamed(int row, String key) {
+        return marks[row + HASH] == key.hashCode() && name(row).equals(key);
+    }
+
+    private String name(int row) {
+        return JsonText.string(json, marks[row + NAME_FROM], marks[row + NAME_TO]);
+    }
+
+    private Scan valueOf(int row) {
+        return new Scan(json, marks[row + FROM], marks[row + TO]);
     }
 
     /**
@@ -56,8 +108,11 @@ public final class JsonFields {
      * @throws Malformed if {@code json} isn't one array
      */
     public static List<byte[]> elements(byte[] json) {
+        return elements(new Scan(json, 0, json.length));
+    }
+
+    private static List<byte[]> elements(Scan scan) {
         List<byte[]> elements = new ArrayList<>();
-        Scan scan = new Scan(json);
         scan.expect('[');
         if (!scan.skipIf(']')) {
             do {
@@ -75,7 +130,7 @@ public final class JsonFields {
      */
     public static boolean isOneValue(byte[] json) {
         try {
-            Scan scan = new Scan(json);
+            Scan scan = new Scan(json, 0, json.length);
             int unused = scan.skipValue();
             scan.expectEnd();
             return true;
@@ -84,25 +139,29 @@ public final class JsonFields {
         }
     }
 
-    /** The bytes of a member's value, or null if there is none. */
+    /** A copy of the bytes of a member's value, or null if there is none. */
     public byte @Nullable [] raw(String key) {
-        return values.get(key);
+        int row = find(key);
+        return row < 0 ? null : Arrays.copyOfRange(json, marks[row + FROM], marks[row + TO]);
     }
 
     /** The names of the members, in their order. */
     public List<String> names() {
-        return List.copyOf(values.keySet());
+        return IntStream.range(0, marked / WIDTH)
+                .mapToObj(member -> name(member * WIDTH))
+                .distinct()
+                .toList();
     }
 
     /** True if there is such a member, even if its value is {@code null}. */
     public boolean has(String key) {
-        return values.containsKey(key);
+        return find(key) >= 0;
     }
 
     /** The elements of a member that is an array, as raw bytes; none if the member is missing. */
     public List<byte[]> array(String key) {
-        byte[] array = values.get(key);
-        return array == null ? List.of() : elements(array);
+        int row = find(key);
+        return row < 0 ? List.of() : elements(valueOf(row));
     }
 
     /** Like {@link #array}, for an array of objects. */
@@ -127,17 +186,21 @@ public final class JsonFields {
 
     /** A member as text: a string is decoded, any other value stays as written. Null if the member is missing or {@code null}. */
     public @Nullable String text(String key) {
-        byte[] raw = values.get(key);
-        if (raw == null) {
+        int row = find(key);
+        if (row < 0) {
             return null;
         }
+        int from = marks[row + FROM];
+        int to = marks[row + TO];
         if (key.equals(PAYLOAD)) {
-            raw = new Scan(raw).value();
+            Scan spaced = valueOf(row);
+            from = spaced.skipValue();
+            to = spaced.at;
         }
-        if (raw[0] == '"') {
-            return JsonText.string(raw, 0, raw.length);
+        if (json[from] == '"') {
+            return JsonText.string(json, from, to);
         }
-        String written = new String(raw, StandardCharsets.UTF_8);
+        String written = new String(json, from, to - from, StandardCharsets.UTF_8);
         return written.equals("null") ? null : written;
     }
 
@@ -166,21 +229,24 @@ public final class JsonFields {
     /** Walks over JSON text. Counts brackets and skips strings, but doesn't check anything else. */
     private static final class Scan {
         private final byte[] json;
+        private final int to;
         private int at;
 
-        Scan(byte[] json) {
+        Scan(byte[] json, int from, int to) {
+            this.to = to;
+            at = from;
             this.json = json;
         }
 
-        private void skipSpace() {
-            while (at < json.length && (json[at] == ' ' || json[at] == '\t' || json[at] == '\n' || json[at] == '\r')) {
+        void skipSpace() {
+            while (at < to && (json[at] == ' ' || json[at] == '\t' || json[at] == '\n' || json[at] == '\r')) {
                 at++;
             }
         }
 
         boolean skipIf(char c) {
             skipSpace();
-            if (at < json.length && json[at] == c) {
+            if (at < to && json[at] == c) {
                 at++;
                 return true;
             }
@@ -195,7 +261,7 @@ public final class JsonFields {
 
         void expectEnd() {
             skipSpace();
-            if (at != json.length) {
+            if (at != to) {
                 throw new Malformed("more than one value");
             }
         }
@@ -204,19 +270,12 @@ public final class JsonFields {
             return Arrays.copyOfRange(json, skipValue(), at);
         }
 
-        byte[] valueWithSpace() {
-            int start = at;
-            int unused = skipValue();
-            skipSpace();
-            return Arrays.copyOfRange(json, start, at);
-        }
-
         /** Skips one value, and returns the index of its start. */
         int skipValue() {
             skipSpace();
             int start = at;
             int depth = 0;
-            while (at < json.length) {
+            while (at < to) {
                 byte b = json[at];
                 if (b == '"') {
                     skipString();
@@ -243,17 +302,26 @@ public final class JsonFields {
         }
 
         private void skipScalar() {
-            while (at < json.length && ",:]} \t\r\n\"".indexOf(json[at]) < 0) {
+            while (at < to && !endsScalar(json[at])) {
                 at++;
             }
         }
 
+        private static boolean endsScalar(byte b) {
+            return switch (b) {
+                case ',', ':', ']', '}', ' ', '\t', '\r', '\n', '"' -> true;
+                default -> false;
+            };
+        }
+
         private void skipString() {
             int end = at + 1;
-            while (end < json.length && json[end] != '"') {
-                end += json[end] == '\\' ? 2 : 1;
+            for (; end < to && json[end] != '"'; end++) {
+                if (json[end] == '\\') {
+                    end++;
+                }
             }
-            if (end >= json.length) {
+            if (end >= to) {
                 throw new Malformed("a string has no end");
             }
             at = end + 1;

@@ -59,6 +59,18 @@ public final class JsonText {
                 : new String(decode(Arrays.copyOfRange(json, from, to)), StandardCharsets.UTF_8);
     }
 
+    /** The hash code of {@link #string}, usually without making that string. */
+    static int hashCode(byte[] json, int from, int to) {
+        int hash = 0;
+        for (int at = from + 1; at < to - 1; at++) {
+            if (json[at] == '\\' || json[at] < 0) {
+                return string(json, from, to).hashCode();
+            }
+            hash = 31 * hash + json[at];
+        }
+        return json[from] == '"' ? hash : string(json, from, to).hashCode();
+    }
+
     private static char unescaped(char c) {
         return switch (c) {
             case 'n' -> '\n';
