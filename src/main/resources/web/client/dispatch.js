@@ -9,6 +9,8 @@
 const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
 const NEWER_DISPATCHER = Symbol.for('undici.globalDispatcher.2');
 const REDIRECTS = [301, 302, 303, 307, 308];
+/** Within one machine, compression only costs time. */
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 const REACHED_MAX = 1_000;
 const NODE = /** @type {any} */ (globalThis);
 
@@ -119,7 +121,7 @@ function exchangeOn(dispatcher, address, { method = 'GET', headers: given = {}, 
     const timer = limitMs === undefined ? undefined : setTimeout(onTimeout, limitMs);
     signal?.addEventListener('abort', onAbort);
     /** @type {Record<string, string>} */
-    const headers = { accept: '*/*', 'user-agent': 'node', 'accept-encoding': 'gzip' };
+    const headers = { accept: '*/*', 'user-agent': 'node', 'accept-encoding': LOOPBACK.test(address.hostname) ? 'identity' : 'gzip' };
     for (const name of Object.keys(given)) headers[name.toLowerCase()] = `${given[name]}`.replace(/[\r\n\t ]+$/, '');
     try {
       dispatcher.dispatch({ origin: address.origin, path: address.pathname + address.search, method, headers, body, maxRedirections: 0 }, {

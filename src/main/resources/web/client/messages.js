@@ -1,6 +1,13 @@
 // Reads events and their payloads.
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+
 /**
  * Reads a message. `raw` is the exact text of the payload, JSON or not: JSON.parse rounds numbers above 2^53. `data` always comes last.
  *
@@ -24,19 +31,33 @@ export function parse(text) {
 export function parsePage(text, field = 'events', parseItem = parse) {
   const events = [];
   for (let at = 0, depth = 0, start = 0, list = 0; at < text.length; at++) {
-    const char = text[at];
-    if (char === '"') {
-      for (at++; at < text.length && text[at] !== '"'; at++) at += text[at] === '\\' ? 1 : 0;
-    } else if (char === '{' || char === '[') {
+    const code = text.charCodeAt(at);
+    if (code === QUOTE) {
+      at = closingQuote(text, at);
+    } else if (code === OPEN_OBJECT || code === OPEN_LIST) {
       if (++depth === 3) start = at;
-      if (depth === 2 && char === '{') return JSON.parse(text);
+      if (depth === 2 && code === OPEN_OBJECT) return JSON.parse(text);
       if (depth === 2) list = at + 1;
-    } else if (char === '}' || char === ']') {
+    } else if (code === CLOSE_OBJECT || code === CLOSE_LIST) {
       if (--depth === 2) events.push(parseItem(text.slice(start, at + 1)));
       if (depth === 1) return { ...JSON.parse(text.slice(0, list) + text.slice(at)), [field]: events };
     }
   }
   throw new Error('the answer was cut off');
+}
+
+/**
+ * @param {string} text
+ * @param {number} opening
+ * @returns {number} the text's length if the string has no end
+ */
+function closingQuote(text, opening) {
+  for (let at = opening + 1; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === QUOTE) return at;
+    if (code === BACKSLASH) at++;
+  }
+  return text.length;
 }
 
 /**

@@ -12,7 +12,8 @@ import { reading } from './retries.js';
 const TAIL_OPTIONS = ['url', 'token', 'before', 'filter', 'view', 'deadlineMs', 'signal', 'useFetch'];
 const READ_OPTIONS = ['url', 'token', 'after', 'before', 'from', 'to', 'order', 'limit', 'filter', 'newestBy', 'view', 'onGap', 'deadlineMs',
   'signal', 'useFetch'];
-const PAGE_EVENTS = 1_000;
+const FIRST_PAGE_EVENTS = 1_000;
+const PAGE_EVENTS = 5_000;
 /** Further time for a page, which may have 16 MiB and come from object storage. */
 export const PAGE_MS = 110_000;
 
@@ -56,22 +57,42 @@ export async function* read(stream, given) {
   });
   const query = { after: after === 'earliest' ? undefined : after, before, from: timeOf(from), to: timeOf(to), order, filter, newest_by: newestBy, view };
   const descends = order === 'desc';
-  for (let left = limit; left > 0;) {
-    const address = addressOf(url, stream, 'events', { ...query, on_gap: 'continue', limit: Math.min(left, PAGE_EVENTS) });
-    const ask = async (/** @type {number} */ silenceMs) => wholePage(stream, await askForText(address, options, { silenceMs, signal }));
-    const page = await reading(ask, TIMES.answer + PAGE_MS, options);
-    for (const item of inReadingOrder(page, descends)) {
-      signal?.throwIfAborted();
-      if ('reason' in item) {
-        await onGap(item);
-      } else if (!item.finish) {
-        left--;
-        yield item;
+  const abort = new AbortController();
+  const stop = () => abort.abort(signal?.reason);
+  const pageOf = (/** @type {number} */ events) => {
+    const address = addressOf(url, stream, 'events', { ...query, on_gap: 'continue', limit: events });
+    const ask = async (/** @type {number} */ silenceMs) => wholePage(stream, await askForText(address, options, { silenceMs, signal: abort.signal }));
+    return reading(ask, TIMES.answer + PAGE_MS, { ...options, signal: abort.signal });
+  };
+  signal?.throwIfAborted();
+  signal?.addEventListener('abort', stop);
+  try {
+    /** @type {Promise<Page> | undefined} */
+    let ahead;
+    for (let left = limit, isFirst = true; left > 0; isFirst = false) {
+      const page = await (ahead ?? pageOf(Math.min(left, isFirst ? FIRST_PAGE_EVENTS : PAGE_EVENTS)));
+      query[descends ? 'before' : 'after'] = page.next ?? undefined;
+      // Once a read is known to be long, the server reads the next page while this one is parsed.
+      ahead = !isFirst && page.next && left > page.events.length ? pageOf(Math.min(left - page.events.length, PAGE_EVENTS)) : undefined;
+      ahead?.catch(() => {}); // the next round throws
+      for (const item of inReadingOrder(page, descends)) {
+        signal?.throwIfAborted();
+        if (typeof item !== 'string') {
+          await onGap(item);
+          continue;
+        }
+        const event = parse(item);
+        if (!event.finish) {
+          left--;
+          yield event;
+        }
       }
+      if (page.hint && !page.complete) throw errorOf('incomplete', page.hint);
+      if (!page.next) return;
     }
-    if (page.hint && !page.complete) throw errorOf('incomplete', page.hint);
-    if (!page.next) return;
-    query[descends ? 'before' : 'after'] = page.next;
+  } finally {
+    signal?.removeEventListener('abort', stop);
+    abort.abort();
   }
 }
 
@@ -80,7 +101,7 @@ export function timeOf(time) {
   return time instanceof Date ? time.toISOString() : time;
 }
 
-/** @typedef {{events: Api.TidemarkEvent[], gaps: Omit<Api.Gap, 'earliest'>[], next: string | null, complete: boolean, hint?: string}} Page */
+/** @typedef {{events: string[], gaps: Omit<Api.Gap, 'earliest'>[], next: string | null, complete: boolean, hint?: string}} Page */
 
 /**
  * @param {string} stream
@@ -88,7 +109,7 @@ export function timeOf(time) {
  * @returns {Page} throws if the page lacks events for which it has no gap
  */
 function wholePage(stream, text) {
-  const page = parsePage(text);
+  const page = parsePage(text, 'events', event => event);
   if (!page.lacks_newest && (page.next || page.complete || page.hint)) return page;
   throw errorOf('unavailable', `a part of stream '${stream}' can't be read now`, { retryable: true });
 }
@@ -101,10 +122,11 @@ function wholePage(stream, text) {
 function inReadingOrder({ events, gaps }, descends) {
   /** Makes the ids of adopted streams sort as texts too. */
   const sortable = (/** @type {string | null} */ id) => (id ?? '').split('-').map(part => part.padStart(20, '0')).join();
+  const idOf = (/** @type {string} */ event) => /"id": *"([^"]*)"/.exec(event)?.[1] ?? null;
   /** @type {ReturnType<typeof inReadingOrder>} */
   const items = [...events];
   for (const gap of gaps) {
-    const beyond = items.findIndex(item => 'id' in item && sortable(item.id) > sortable(gap.from) !== descends);
+    const beyond = items.findIndex(item => typeof item === 'string' && sortable(idOf(item)) > sortable(gap.from) !== descends);
     items.splice(beyond < 0 ? items.length : beyond, 0, gap);
   }
   return items;
