@@ -71,12 +71,13 @@ public final class ChunkLog {
     }
 
     /**
-     * An active chunk with room for a little more than the chunk before it had. Under load, each chunk would otherwise grow step by step to
-     * the same size.
+     * An active chunk with room for a little more than the chunk before it had, if that load goes on. Each chunk would otherwise grow step by
+     * step to the same size.
      *
      * @param firstBytes the room that the first event needs, which is all that a stream's first chunk takes
+     * @param wasFull true if the chunk before had no room for that event
      */
-    private ChunkBuilder presizedActive(StreamSettings settings, int firstBytes) {
+    private ChunkBuilder presizedActive(StreamSettings settings, Event first, int firstBytes, boolean wasFull) {
         if (order != SliceMerge.Order.ID) {
             return ChunkBuilder.inArrivalOrder(generation, stripe);
         }
@@ -90,22 +91,31 @@ public final class ChunkLog {
         if (events <= SLOW_EVENTS && slowBytes <= SLOW_BYTES_MAX) {
             events = SLOW_EVENTS;
             bytes = slowBytes;
+        } else if (!wasFull && !continuesLoad(before, first)) {
+            return new ChunkBuilder(generation, stripe, 1, firstBytes);
         }
         return new ChunkBuilder(generation, stripe, (int) Math.min(settings.chunkMaxEvents(), events), (int)
                 Math.max(Math.min(settings.chunkMaxBytes(), bytes), firstBytes));
+    }
+
+    /** True if the pause before an event is short, compared with the time that the chunk before it spans. */
+    private static boolean continuesLoad(Chunk before, Event next) {
+        long lastMs = before.last().ms();
+        return 2 * (next.id().ms() - lastMs) < lastMs - before.ms(0);
     }
 
     /** Adds an event at the end. Closes the active chunk first if that is full. */
     public void add(Event event, StreamSettings settings) {
         byte[] payload = event.payload();
         int bytes = ChunkBuilder.slabBytesMax(event.type(), payload, 0, payload.length);
-        if (active.count() >= settings.chunkMaxEvents()
-                || active.slabLength() + bytes > settings.chunkMaxBytes()
-                || (marked == active.count() && !active.hasRoom(bytes))) {
+        boolean isFull = !active.isEmpty()
+                && (active.count() >= settings.chunkMaxEvents()
+                        || active.slabLength() + bytes > settings.chunkMaxBytes());
+        if (isFull || (marked == active.count() && !active.hasRoom(bytes))) {
             close();
         }
         if (active.isEmpty()) {
-            active = presizedActive(settings, bytes);
+            active = presizedActive(settings, event, bytes, isFull);
         }
         if (marked == active.count()) {
             unsealedSinceNs = clock.monotonicNs();

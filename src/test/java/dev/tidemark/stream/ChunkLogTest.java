@@ -106,4 +106,25 @@ class ChunkLogTest {
         }
         views.forEach((view, events) -> assertEquals(events, ids(view)));
     }
+
+    @Test
+    void aSmallEventAfterABurstTakesLittleMemory() {
+        IntStream.range(0, 40).forEach(i -> add(2_000));
+        nowMs += 11_000;
+        log.sealIfDue();
+        long ofBurst = log.bytes();
+        add(100);
+        assertTrue(log.bytes() - ofBurst < 1_000, () -> log.bytes() - ofBurst + " bytes");
+    }
+
+    @Test
+    void aSteadyLoadGetsItsRoomAtOnce() {
+        for (int i = 0; i < 100; i++, nowMs += 10) {
+            add(200);
+        }
+        log.sealIfDue();
+        long ofFirstSecond = log.bytes();
+        add(200);
+        assertTrue(log.bytes() > 2 * ofFirstSecond);
+    }
 }

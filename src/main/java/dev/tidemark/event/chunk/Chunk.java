@@ -87,28 +87,28 @@ public final class Chunk {
     }
 
     public long ms(int i) {
-        return columns.ms[i];
+        return columns.ms(i);
     }
 
     public long seq(int i) {
-        return columns.seq[i];
+        return columns.seq(i);
     }
 
     /** Position of the event id. */
     public Position position(int i) {
-        return new Position(columns.ms[i], columns.seq[i]);
+        return new Position(columns.ms(i), columns.seq(i));
     }
 
     /** True if an event's id lies above a position. */
     public boolean isAfter(int i, Position position) {
-        return Position.compare(columns.ms[i], columns.seq[i], position.ms(), position.seq()) > 0;
+        return Position.compare(columns.ms(i), columns.seq(i), position.ms(), position.seq()) > 0;
     }
 
     /** True if an event's entry id differs from its id. */
     public boolean hasOwnEntry(int i) {
         return columns.entryMs != null
                 && columns.entrySeq != null
-                && (columns.entryMs[i] != columns.ms[i] || columns.entrySeq[i] != columns.seq[i]);
+                && (columns.entryMs[i] != columns.ms(i) || columns.entrySeq[i] != columns.seq(i));
     }
 
     /** Position of the entry id. */
@@ -137,7 +137,7 @@ public final class Chunk {
     }
 
     public long ordinal(int i) {
-        return columns.ordinal[i];
+        return columns.ordinal(i);
     }
 
     /** Claimed time in Unix milliseconds, or {@link Event#NO_TIME}. */
@@ -175,7 +175,11 @@ public final class Chunk {
     }
 
     public int payloadStart(int i) {
-        return columns.payloadStart[i];
+        return isPayloadFirst(i) ? columns.slabBytes(i) : columns.slabThrough[i] - 1 - payloadLength(i);
+    }
+
+    private boolean isPayloadFirst(int i) {
+        return (columns.flags[i] & Columns.PAYLOAD_FIRST) != 0;
     }
 
     public int payloadLength(int i) {
@@ -199,17 +203,17 @@ public final class Chunk {
 
     /** A copy of the payload. */
     public byte[] payload(int i) {
-        int start = columns.payloadStart[i];
+        int start = payloadStart(i);
         return java.util.Arrays.copyOfRange(slab(), start, start + payloadLength(i));
     }
 
     /** Start of the event's JSON object in the slab. */
     public int jsonStart(int i) {
-        return columns.jsonStart[i];
+        return columns.slabBytes(i) + (isPayloadFirst(i) ? payloadLength(i) : 0);
     }
 
     public int jsonLength(int i) {
-        return columns.jsonLength[i];
+        return columns.slabThrough[i] - jsonStart(i);
     }
 
     /** True if the JSON object has raw line breaks (between tokens of the payload). Line formats turn them into spaces. */
@@ -257,12 +261,12 @@ public final class Chunk {
 
     /** Offset in the slab of the cursor's text in an event's JSON object. */
     public int cursorAt(int i) {
-        return EventJson.cursorAt(slab(), columns.jsonStart[i]);
+        return EventJson.cursorAt(slab(), jsonStart(i));
     }
 
     /** Length of the cursor's text in an event's JSON object. */
     public int cursorLength(int i) {
-        return EventJson.cursorLength(slab(), columns.jsonStart[i]);
+        return EventJson.cursorLength(slab(), jsonStart(i));
     }
 
     /** The cursor after an event, as its JSON object names it. */

@@ -64,9 +64,9 @@ public final class ChunkBuilder {
         return new ChunkBuilder(Order.GIVEN, new Columns(generation, 0, events, slabBytes));
     }
 
-    /** A builder for stripe 0 that writes into a borrowed slab, or into a larger one. Its views are valid until the slab is used again; {@link #sealWithoutSlab} makes a lasting chunk. */
+    /** A builder for stripe 0 that writes into a borrowed slab, or into a larger one. Its views are valid until the slab is used again. */
     public static ChunkBuilder over(byte[] slab, Generation generation, int events) {
-        return new ChunkBuilder(Order.ID, new Columns(generation, 0, events, slab));
+        return new ChunkBuilder(Order.ID, new Columns(generation, 0, events, slab, 0));
     }
 
     public Generation generation() {
@@ -87,12 +87,12 @@ public final class ChunkBuilder {
 
     /** The time in the id of an event. */
     public long ms(int i) {
-        return columns.ms[i];
+        return columns.ms(i);
     }
 
     /** True if no array must grow for an event that takes so many bytes of the slab. */
     public boolean hasRoom(int slabBytes) {
-        return count < columns.ms.length && slabBytes <= columns.slab.length - slabLength;
+        return count < columns.capacity() && slabBytes <= columns.slab.length - slabLength;
     }
 
     /** Bytes on the heap, unused room included. */
@@ -157,25 +157,48 @@ public final class ChunkBuilder {
             int length) {
         begin(stripe, id, entry, ordinal, time, type, extras, slabBytesMax(type, source, from, length));
         byte[] slab = columns.slab;
-        int flags = late ? Columns.LATE : 0;
-        int payloadStart = slabLength;
-        int jsonStart = slabLength;
-        boolean json = ContentType.isJson(type);
-        if (!json) {
-            System.arraycopy(source, from, slab, payloadStart, length);
-            jsonStart += length;
+        int flags = flags(late, type, source, from, length);
+        int at = slabLength;
+        if (!ContentType.isJson(type)) {
+            System.arraycopy(source, from, slab, at, length);
+            at += length;
         }
-        int at = EventJson.writeHead(columns.generation, id.ms(), id.seq(), time, late, type, slab, jsonStart);
-        if (json) {
-            payloadStart = EventJson.writeDataKey(slab, at);
-            System.arraycopy(source, from, slab, payloadStart, length);
-            at = payloadStart + length;
+        at = EventJson.writeHead(columns.generation, id.ms(), id.seq(), time, late, type, slab, at);
+        if (ContentType.isJson(type)) {
+            at = EventJson.writeDataKey(slab, at);
+            System.arraycopy(source, from, slab, at, length);
+            at += length;
             slab[at++] = '}';
-            flags |= ByteScan.hasLineBreak(source, from, from + length) ? Columns.LINE_BREAKS : 0;
         } else {
             at = EventJson.writeEncoded(type, source, from, length, slab, at);
         }
-        end(flags, payloadStart, length, jsonStart, at);
+        end(flags, length, at);
+    }
+
+    private static int flags(boolean late, String type, byte[] source, int from, int length) {
+        int ofPayload = !ContentType.isJson(type)
+                ? Columns.PAYLOAD_FIRST
+                : ByteScan.hasLineBreak(source, from, from + length) ? Columns.LINE_BREAKS : 0;
+        return ofPayload | (late ? Columns.LATE : 0);
+    }
+
+    /**
+     * Adds an event without writing its JSON. The chunk must be finished by {@link #sealWithoutSlab}.
+     *
+     * @param slabBytes the room that {@link #add(Event)} would take for the event
+     */
+    public void addUnwritten(Event event, int slabBytes) {
+        byte[] payload = event.payload();
+        begin(
+                columns.stripe,
+                event.id(),
+                event.entry(),
+                event.ordinal(),
+                event.time(),
+                event.type(),
+                event.extras(),
+                0);
+        end(flags(event.late(), event.type(), payload, 0, payload.length), payload.length, slabLength + slabBytes);
     }
 
     /**
@@ -202,8 +225,9 @@ public final class ChunkBuilder {
                 from.slab(), from.jsonStart(i), from.jsonLength(i), cursor, provisional, slab, jsonStart);
         int flags = (from.late(i) ? Columns.LATE : 0)
                 | (provisional ? Columns.PROVISIONAL : 0)
-                | (from.hasLineBreaks(i) ? Columns.LINE_BREAKS : 0);
-        end(flags, before > 0 ? slabLength : at - 1 - length, length, jsonStart, at);
+                | (from.hasLineBreaks(i) ? Columns.LINE_BREAKS : 0)
+                | (ContentType.isJson(from.type(i)) ? 0 : Columns.PAYLOAD_FIRST);
+        end(flags, length, at);
     }
 
     /** Everything about an event that isn't in the slab. */
@@ -219,7 +243,7 @@ public final class ChunkBuilder {
             boolean provisional,
             boolean lineBreaks) {}
 
-    /** Adds an event whose JSON object is written already. In {@code source}, the payload lies inside that object or before it. */
+    /** Adds an event whose JSON object is written already. In {@code source}, the payload is that object's last value, or lies before it. */
     public void addCopied(Row row, byte[] source, int payloadStart, int payloadLength, int jsonStart, int jsonLength) {
         int before = payloadStart < jsonStart ? payloadLength : 0;
         begin(row.stripe, row.id, row.entry, row.ordinal, row.time, row.type, row.extras, before + jsonLength);
@@ -228,8 +252,9 @@ public final class ChunkBuilder {
         System.arraycopy(source, jsonStart, columns.slab, json, jsonLength);
         int flags = (row.late ? Columns.LATE : 0)
                 | (row.provisional ? Columns.PROVISIONAL : 0)
-                | (row.lineBreaks ? Columns.LINE_BREAKS : 0);
-        end(flags, slabLength + Math.max(0, payloadStart - jsonStart), payloadLength, json, json + jsonLength);
+                | (row.lineBreaks ? Columns.LINE_BREAKS : 0)
+                | (payloadStart <= jsonStart ? Columns.PAYLOAD_FIRST : 0);
+        end(flags, payloadLength, json + jsonLength);
     }
 
     /** Makes room for an event, and writes everything about it that isn't in the slab. */
@@ -243,9 +268,16 @@ public final class ChunkBuilder {
             @Nullable EventExtras extras,
             int slabBytes) {
         checkOrder(id, entry);
+        if (count == 0) {
+            columns.firstMs = id.ms();
+            columns.firstSeq = id.seq();
+            columns.firstOrdinal = ordinal;
+        }
         int headerBytes = Headers.bytes(type);
         makeRoom(
-                (stripe == columns.stripe ? 0 : Columns.STRIPES)
+                (id.ms() == columns.firstMs && id.seq() == columns.firstSeq + count ? 0 : Columns.IDS)
+                        | (ordinal == columns.firstOrdinal + count ? 0 : Columns.ORDINALS)
+                        | (stripe == columns.stripe ? 0 : Columns.STRIPES)
                         | (entry.equals(id) ? 0 : Columns.ENTRY)
                         | (time == Event.NO_TIME ? 0 : Columns.TIME)
                         | (type.equals(ContentType.JSON) ? 0 : Columns.TYPE)
@@ -257,9 +289,13 @@ public final class ChunkBuilder {
         if (to.stripes != null) {
             to.stripes[count] = stripe;
         }
-        to.ms[count] = id.ms();
-        to.seq[count] = id.seq();
-        to.ordinal[count] = ordinal;
+        if (to.ms != null && to.seq != null) {
+            to.ms[count] = id.ms();
+            to.seq[count] = id.seq();
+        }
+        if (to.ordinal != null) {
+            to.ordinal[count] = ordinal;
+        }
         if (to.entryMs != null && to.entrySeq != null) {
             to.entryMs[count] = entry.ms();
             to.entrySeq[count] = entry.seq();
@@ -278,12 +314,10 @@ public final class ChunkBuilder {
         }
     }
 
-    private void end(int flags, int payloadStart, int payloadLength, int jsonStart, int end) {
+    private void end(int flags, int payloadLength, int end) {
         columns.flags[count] = (byte) flags;
-        columns.payloadStart[count] = payloadStart;
         columns.payloadThrough[count] = payloadBytes() + payloadLength;
-        columns.jsonStart[count] = jsonStart;
-        columns.jsonLength[count] = end - jsonStart;
+        columns.slabThrough[count] = end;
         slabLength = end;
         count++;
     }
@@ -294,8 +328,8 @@ public final class ChunkBuilder {
         }
         boolean arrival = order == Order.ARRIVAL;
         Position next = arrival ? entry : id;
-        long lastMs = (arrival && columns.entryMs != null ? columns.entryMs : columns.ms)[count - 1];
-        long lastSeq = (arrival && columns.entrySeq != null ? columns.entrySeq : columns.seq)[count - 1];
+        long lastMs = arrival && columns.entryMs != null ? columns.entryMs[count - 1] : columns.ms(count - 1);
+        long lastSeq = arrival && columns.entrySeq != null ? columns.entrySeq[count - 1] : columns.seq(count - 1);
         if (Position.compare(next.ms(), next.seq(), lastMs, lastSeq) <= 0) {
             throw new IllegalArgumentException(
                     "a chunk takes rising ids: " + next + " after " + new Position(lastMs, lastSeq));
@@ -304,16 +338,16 @@ public final class ChunkBuilder {
 
     private void makeRoom(int optional, int bytes) {
         int wanted = columns.optional | optional;
-        boolean eventsFull = count == columns.ms.length;
+        boolean eventsFull = count == columns.capacity();
         long needed = (long) slabLength + bytes;
-        boolean slabFull = needed > columns.slab.length;
+        boolean slabFull = bytes > 0 && needed > columns.slab.length;
         if (!eventsFull && !slabFull && wanted == columns.optional) {
             return;
         }
         if (needed > Integer.MAX_VALUE - 16) {
             throw new IllegalStateException("a chunk's slab can't hold " + needed + " bytes");
         }
-        int events = eventsFull ? Math.max(EVENTS_AT_FIRST, count * 2) : columns.ms.length;
+        int events = eventsFull ? Math.max(EVENTS_AT_FIRST, count * 2) : columns.capacity();
         long doubled = Math.max(SLAB_AT_FIRST, Math.min(columns.slab.length * 2L, Integer.MAX_VALUE - 16));
         int slab = slabFull ? (int) Math.max(needed, doubled) : columns.slab.length;
         columns = new Columns(columns, events, slabLength, slab, wanted);
@@ -333,7 +367,7 @@ public final class ChunkBuilder {
 
     /** Finishes the chunk. Arrays are cut to size unless that would save little. Don't use the builder afterwards. */
     public Chunk seal() {
-        boolean fits = isNearly(count, columns.ms.length) && isNearly(slabLength + SLACK_BYTES, columns.slab.length);
+        boolean fits = isNearly(count, columns.capacity()) && isNearly(slabLength + SLACK_BYTES, columns.slab.length);
         Columns cut = fits ? columns : new Columns(columns, count, slabLength, slabLength, columns.optional);
         return new Chunk(cut, count, slabLength, blocks);
     }

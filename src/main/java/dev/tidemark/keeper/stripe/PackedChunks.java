@@ -2,6 +2,7 @@ package dev.tidemark.keeper.stripe;
 
 import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
+import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
@@ -16,14 +17,16 @@ import java.util.Objects;
  * event loop.
  *
  * <p>An ordinary chunk has the JSON of all its events in one byte array, the <i>slab</i>. These chunks drop the slab,
- * and need about a quarter of the memory. The slab is rebuilt from the block if somebody reads the events. The fold
+ * and keep about nine bytes of each event beside the block. The slab is rebuilt from the block if somebody reads the events. The fold
  * writes a large block as it is, so the events of a stream without readers are never decompressed.
  */
 public final class PackedChunks {
     /** With fewer events, a chunk of their own saves too little. */
     private static final int EVENTS_MIN = 20;
 
-    /** A buffer to which a chunk's JSON is written once, to learn the events' offsets. */
+    private static final byte[] NO_SLAB = {};
+
+    /** A buffer to which single events are written, to learn their lengths. */
     private byte[] scratch = new byte[0];
 
     /** True if each pack of an append can be a chunk. */
@@ -41,13 +44,35 @@ public final class PackedChunks {
      * @param events the pack's events
      */
     Chunk chunk(Generation generation, Block pack, List<Event> events) {
-        ChunkBuilder builder = ChunkBuilder.over(scratch, generation, events.size());
-        events.forEach(builder::add);
-        scratch = builder.view().slab();
+        ChunkBuilder builder = ChunkBuilder.over(NO_SLAB, generation, events.size());
+        Event measured = events.get(0);
+        int bytesBesidePayload = slabBytes(generation, measured) - measured.payload().length;
+        for (Event event : events) {
+            if (!hasFormOf(measured, event)) {
+                measured = event;
+                bytesBesidePayload = slabBytes(generation, event) - event.payload().length;
+            }
+            builder.addUnwritten(event, bytesBesidePayload + event.payload().length);
+        }
         byte[] block = pack.bytes();
         // The second argument is true if the block is large enough for the fold to write it unchanged.
         return builder.sealWithoutSlab(
                 block, pack.inflatedBytes() >= Block.KEPT_BYTES_MIN, chunk -> slab(chunk, block));
+    }
+
+    /** True if the JSON of two events differs in length only by their payloads. Ids have a fixed length, except in adopted streams, which have no packs. */
+    private static boolean hasFormOf(Event one, Event other) {
+        return one.type().equals(other.type())
+                && ContentType.isJson(one.type())
+                && one.time() == other.time()
+                && one.late() == other.late();
+    }
+
+    private int slabBytes(Generation generation, Event event) {
+        ChunkBuilder trial = ChunkBuilder.over(scratch, generation, 1);
+        trial.add(event);
+        scratch = trial.view().slab();
+        return trial.slabLength();
     }
 
     /** Decompresses the block, and builds the chunk's slab again. */

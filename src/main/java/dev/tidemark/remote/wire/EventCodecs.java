@@ -136,8 +136,8 @@ final class EventCodecs {
         int payloadLength = in.count();
         int jsonLength = in.count();
         int offset = in.integer();
-        if (offset > jsonLength - payloadLength && offset >= 0) {
-            throw new IllegalArgumentException("a payload ends behind its event");
+        if (offset >= 0 && offset + payloadLength > 0 && offset != jsonLength - payloadLength - 1) {
+            throw new IllegalArgumentException("a payload isn't the last value of its event");
         }
         int payloadStart = in.take(offset < 0 ? payloadLength : 0) + Math.max(0, offset);
         events.addCopied(row, in.array(), payloadStart, payloadLength, in.take(jsonLength), jsonLength);
