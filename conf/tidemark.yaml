@@ -281,7 +281,8 @@ streams:
   defaults:
     # Limits of the live log in Redis. Events beyond them are trimmed once they are archived. none: no limit.
     # A long one is trimmed in steps, so it may have up to 2 % more events.
-    # With more than 1,000 active streams, a trim by age may be a minute late.
+    # With more than 1,000 active streams, a trim by age may be a minute late. With many busy ones, it waits for the next fold.
+    # Without any of these three, Tidemark's own Redis keeps about 64 MiB of archived events at most.
     #live_max_events: 100000
     #live_max_age: 1h
     #live_max_bytes: none

@@ -553,8 +553,15 @@ final class FoldCycle {
     private TrimBounds.Bounds wanted(StreamFold fold) {
         TrimBounds.Bounds kept = bounds.of(fold.stream.settings(), clock.wallMs());
         // Entries with erased payloads must leave Redis too, even if retention would keep them.
+        Position from = Position.max(kept.keepFrom(), fold.stream.sweepsBelow());
         return new TrimBounds.Bounds(
-                kept.keepEvents(), kept.keepBytes(), Position.max(kept.keepFrom(), fold.stream.sweepsBelow()));
+                kept.keepEvents(),
+                kept.keepBytes(),
+                holdsTooMuch(fold) ? Position.max(from, fold.archivedThrough().next()) : from);
+    }
+
+    private boolean holdsTooMuch(StreamFold fold) {
+        return fold.spans().bytes() >= bounds.archivedBytesMax(fold.stream);
     }
 
     /**
@@ -565,11 +572,12 @@ final class FoldCycle {
     boolean mayTrim(StreamFold fold) {
         TrimBounds.Bounds wanted = wanted(fold);
         // Line by line: the live log's start is unknown; there is a limit in bytes, which isn't checked here; the live
-        // log has too many events; its first entry is too old.
+        // log has too many events; its first entry is too old; Redis has too many archived events.
         return !fold.knowsLiveLog()
                 || wanted.keepBytes() < Long.MAX_VALUE
                 || fold.stream.snapshot().lastOrdinal() - wanted.keepEvents() > fold.liveFloorOrdinal()
-                || (fold.isUrgent() && fold.firstLive().isBefore(wanted.keepFrom()));
+                || (fold.isUrgent() && fold.firstLive().isBefore(wanted.keepFrom()))
+                || holdsTooMuch(fold);
     }
 
     /** Throws if the archive's files no longer hold all folded events. Nothing may be trimmed in that case. */

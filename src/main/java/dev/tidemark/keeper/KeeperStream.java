@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.stream.ArchiveCut;
 import dev.tidemark.stream.FoldStatus;
@@ -21,6 +22,7 @@ import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
@@ -514,6 +516,11 @@ public final class KeeperStream implements LiveStream {
     @Override
     public FoldStatus.@Nullable LiveLog liveLogAtOpening() {
         return stripes.get(0).liveLogAtOpening;
+    }
+
+    @Override
+    public boolean hasOwnWindow() {
+        return !Collections.disjoint(record().settings().keySet(), Setting.WINDOW);
     }
 
     @Override

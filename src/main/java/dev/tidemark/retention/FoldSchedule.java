@@ -11,7 +11,7 @@ import dev.tidemark.stream.StreamSnapshot;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
-/** Decides whether a stream is to be folded now. Pure. */
+/** Decides whether a stream is to be folded now. One thread. */
 final class FoldSchedule {
     /** Size at which sealed events are folded at once. */
     private static final long SEALED_BYTES = 1 << 20;
@@ -28,12 +28,21 @@ final class FoldSchedule {
 
     private static final long AGE_SLACK_MS_MAX = 60_000;
 
+    /**
+     * The live logs' limits cause at most one cycle in so many milliseconds, over all busy streams. With many of those, a trim waits for the fold that is
+     * due anyway.
+     */
+    private static final long WINDOW_CYCLE_MS = 10;
+
     private final TrimBounds bounds;
     private final SafeMark safe;
     private final Clock clock;
     private final long foldLagMsMax;
     /** Time that a fold may wait for its fsync. */
     volatile long forceMs;
+
+    /** Number of streams with something to fold. */
+    int waiting;
 
     private final BooleanSupplier foldsAtOnce;
     private final IntSupplier streams;
@@ -72,7 +81,14 @@ final class FoldSchedule {
         if (!memory.isOpen() || stream.isDeleted()) {
             return false;
         }
-        return foldIsDue(stream, memory, status) || trimIsDue(stream, memory, status);
+        return foldIsDue(stream, memory, status)
+                || (trimIsDue(stream, memory, status) && windowCountsFromMs(memory, status) <= clock.wallMs());
+    }
+
+    /** The time from which the live log's limits may cause a cycle. Before that, the trim waits for the fold of the stream's next events. */
+    private long windowCountsFromMs(StreamSnapshot memory, FoldStatus status) {
+        long oldestMs = waiting <= 1 || foldsAtOnce() ? Long.MAX_VALUE : memory.oldestMsAfter(status.watermark());
+        return oldestMs == Long.MAX_VALUE ? 0 : oldestMs + waiting * WINDOW_CYCLE_MS;
     }
 
     private boolean foldIsDue(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
@@ -91,10 +107,17 @@ final class FoldSchedule {
 
     /** True if the unfolded events are to be folded as soon as some of them are sealed. */
     private boolean isPressing(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
+        return stream.foldSoonThrough().isAfter(status.watermark())
+                || memory.slabBytesAfter(status.watermark()) >= SEALED_BYTES
+                || (windowCountsFromMs(memory, status) <= clock.wallMs() && exceedsWindow(stream, memory, status));
+    }
+
+    /** True if the unfolded events alone are more than the live log may keep. */
+    private boolean exceedsWindow(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
         TrimBounds.Bounds wanted = bounds.of(stream.settings(), clock.wallMs());
         return memory.lastOrdinal() - wanted.keepEvents() > status.archivedOrdinal()
-                || stream.foldSoonThrough().isAfter(status.watermark())
-                || memory.slabBytesAfter(status.watermark()) >= Math.min(SEALED_BYTES, wanted.keepBytes());
+                || (wanted.keepBytes() < SEALED_BYTES
+                        && memory.slabBytesAfter(status.watermark()) >= wanted.keepBytes());
     }
 
     /** Time of the next check of a stream that has nothing due now, if nothing changes until then. Unix milliseconds, or {@link Long#MAX_VALUE}. */
@@ -103,6 +126,10 @@ final class FoldSchedule {
         long sealsInMs = memory.sealsInMs();
         if (sealsInMs < Long.MAX_VALUE && (next <= clock.wallMs() || isPressing(stream, memory, status))) {
             next = clock.wallMs() + sealsInMs;
+        }
+        long windowMs = windowCountsFromMs(memory, status);
+        if (windowMs > clock.wallMs()) {
+            return Math.min(next, windowMs);
         }
         long ageMs = stream.settings().liveMaxAgeMs();
         boolean trimmedByAge =
@@ -123,15 +150,11 @@ final class FoldSchedule {
      */
     private long dueMs(LiveStream stream, long oldestMs) {
         boolean isTime = oldestMs < Long.MAX_VALUE && !stream.id().generation().isAdopted();
-        return isTime ? oldestMs + lagMsMax(stream, 0) : Long.MAX_VALUE;
+        return isTime ? oldestMs + lagMsMax(stream) : Long.MAX_VALUE;
     }
 
-    /**
-     * Longest time until a sealed event is folded. Events that are to be trimmed earlier than that are also folded earlier.
-     *
-     * @param waiting number of streams with something to fold
-     */
-    long lagMsMax(LiveStream stream, int waiting) {
+    /** Longest time until a sealed event is folded. Events that are to be trimmed earlier than that are also folded earlier. */
+    long lagMsMax(LiveStream stream) {
         long lagMs = stream.id().generation().isAdopted()
                 ? Math.max(foldLagMsMax, Math.min(waiting * ADOPTED_FOLD_MS, ADOPTED_LAG_FACTOR_MAX * foldLagMsMax))
                 : foldLagMsMax;

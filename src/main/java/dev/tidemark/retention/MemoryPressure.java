@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.fold.TrimBounds;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.LiveStream;
 import java.util.function.LongSupplier;
 
 /**
@@ -28,8 +29,12 @@ public final class MemoryPressure implements TrimBounds {
     /** Divisor of Redis's memory: one such part is for commands under way, and for writers that add little. */
     private static final int RESERVE_PART = 16;
 
+    /** Divisor of {@link #archivedBytesMax}: a stream with less than one such part isn't worth a trim. */
+    private static final int TRIMMED_PART = 4_096;
+
     private final TrimBounds windows;
     private final int highPercent;
+    private final long archivedBytesMax;
     private final Clock clock;
     private final Room room;
     private volatile boolean on;
@@ -70,8 +75,12 @@ public final class MemoryPressure implements TrimBounds {
     /** True if appends have waited between the last two checks. */
     boolean isAwaited;
 
-    /** @param highPercent {@code redis.memory_high} */
-    public MemoryPressure(TrimBounds windows, int highPercent, Clock clock, Room room) {
+    /**
+     * @param highPercent {@code redis.memory_high}
+     * @param archivedBytesMax the use of Redis's memory above which the streams without limits of their own keep no archived events there
+     */
+    public MemoryPressure(TrimBounds windows, int highPercent, long archivedBytesMax, Clock clock, Room room) {
+        this.archivedBytesMax = archivedBytesMax;
         this.windows = windows;
         this.highPercent = highPercent;
         this.clock = clock;
@@ -86,6 +95,15 @@ public final class MemoryPressure implements TrimBounds {
                 ? wanted
                 : new Bounds(
                         wanted.keepEvents(), wanted.keepBytes(), Position.max(wanted.keepFrom(), new Position(cut, 0)));
+    }
+
+    @Override
+    public long archivedBytesMax(LiveStream stream) {
+        return usage.usedBytes() <= archivedBytesMax
+                        || stream.hasOwnWindow()
+                        || stream.id().generation().isAdopted()
+                ? Long.MAX_VALUE
+                : Math.max(1, archivedBytesMax / TRIMMED_PART);
     }
 
     /** True if Redis is too full for its memory or its disk. Folded events are then trimmed early, and all others are folded at once. */
@@ -119,7 +137,7 @@ public final class MemoryPressure implements TrimBounds {
      *
      * @param oldest supplies the time of the oldest event that is folded and live, {@link Long#MAX_VALUE} if there is none; asked only under pressure
      */
-    void update(Usage usage, LongSupplier oldest) {
+    public void update(Usage usage, LongSupplier oldest) {
         isAwaited = usage.waits() > this.usage.waits();
         this.usage = usage;
         boolean refused = usage.refusals() > refusals;

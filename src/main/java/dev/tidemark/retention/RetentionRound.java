@@ -49,8 +49,6 @@ final class RetentionRound implements Folds.Outcomes {
 
     /** The streams that have a scheduled check, a requested fold, or events to fold. */
     private final Map<LiveStream, Watch> watches = new HashMap<>();
-    /** Number of streams with something to fold. */
-    private int waiting;
 
     /** All that the round knows of a stream. */
     private final class Watch implements TimingWheel.Timed {
@@ -262,14 +260,14 @@ final class RetentionRound implements Folds.Outcomes {
         if (watch.oldestMs == Long.MAX_VALUE) {
             return Long.MAX_VALUE;
         }
-        long leftMs = schedule.lagMsMax(watch.stream, waiting) - (clock.monotonicNs() - watch.seenNs) / 1_000_000;
+        long leftMs = schedule.lagMsMax(watch.stream) - (clock.monotonicNs() - watch.seenNs) / 1_000_000;
         long sealsInMs = memory.sealsInMs();
         return leftMs > 0 || memory.oldestSealedMsAfter(status.watermark()) < Long.MAX_VALUE ? leftMs : sealsInMs;
     }
 
     private void see(Watch watch, long oldestMs) {
         if (watch.oldestMs != oldestMs) {
-            waiting += (oldestMs == Long.MAX_VALUE ? 0 : 1) - (watch.oldestMs == Long.MAX_VALUE ? 0 : 1);
+            schedule.waiting += (oldestMs == Long.MAX_VALUE ? 0 : 1) - (watch.oldestMs == Long.MAX_VALUE ? 0 : 1);
             watch.oldestMs = oldestMs;
             watch.seenNs = clock.monotonicNs();
         }

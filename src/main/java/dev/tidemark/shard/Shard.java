@@ -187,7 +187,12 @@ public final class Shard {
         ManagedLiveLog managed = new ManagedLiveLog(liveLog, this::adoptedArchived);
         keepers = new KeeperGroup(vertx, clock, options.keepers(), liveLog, ids.ids, options.keeperLimits(), memory);
 
-        pressure = new MemoryPressure(new Windows(), options.redis().memoryHighPercent(), clock, keepers::liveLogRoom);
+        pressure = new MemoryPressure(
+                new Windows(),
+                options.redis().memoryHighPercent(),
+                options.archivedBytesMax(),
+                clock,
+                keepers::liveLogRoom);
         disk = new DiskWatch(
                 opened.data().path(),
                 opened.data().archive(),

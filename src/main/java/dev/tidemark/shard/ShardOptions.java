@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The settings of one shard.
  *
  * @param data its data directory
+ * @param archivedBytesMax about the most bytes of archived events that Redis keeps for streams without limits of their own
  * @param fileBytes the size up to which a roll file takes later days too; 0 for daily files
  * @param tier null if there is none
  * @param keepers number of event loops for its stripes
@@ -33,6 +34,7 @@ public record ShardOptions(
         Streams streams,
         LiveLogParts.Options redis,
         Packing packing,
+        long archivedBytesMax,
         QueueOptions young,
         long fileBytes,
         TierSync.@Nullable Options tier,

@@ -199,6 +199,9 @@ public interface LiveStream {
     /** The live log of a stream with one stripe, as its opening has found it; null if that isn't known. */
     FoldStatus.@Nullable LiveLog liveLogAtOpening();
 
+    /** True if a {@code live_max_…} was set for this stream. */
+    boolean hasOwnWindow();
+
     /** True if the stream is young: the shared queue holds its newest archived events. */
     boolean isYoung();
 

@@ -7,18 +7,25 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.event.FakeClock;
+import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.livelog.FakeLiveLog.Command;
 import dev.tidemark.livelog.FakeLiveLog.Image;
 import dev.tidemark.livelog.LiveLogException.Kind;
+import dev.tidemark.retention.MemoryPressure;
+import dev.tidemark.retention.Windows;
 import dev.tidemark.support.Seed;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class FoldCycleTest {
@@ -301,5 +308,20 @@ class FoldCycleTest {
         succeeded(aged.run());
         assertEquals(List.of("51"), aged.keeper.live());
         assertEquals(numbers(1, 51), aged.stored());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,64,20,20", "false,65,1,1", "false,65,20,0", "true,65,20,20"})
+    void aFullerRedisKeepsNoArchivedEventsOfAStreamWithoutLimitsOfItsOwn(
+            boolean hasLimit, long usedMiB, int events, int kept) {
+        MemoryPressure pressure =
+                new MemoryPressure(new Windows(), 80, 64 << 20, FakeClock.atStart(), (left, provisional) -> {});
+        pressure.update(new MemoryPressure.Usage(usedMiB << 20, 1 << 30, 0), () -> 0);
+        FoldWorld busy = new FoldWorld(hasLimit ? Map.of(Setting.LIVE_MAX_EVENTS, 100_000L) : Map.of(), pressure);
+        byte[] payload = ('"' + "x".repeat(1_000) + '"').getBytes(StandardCharsets.UTF_8);
+        succeeded(busy.keeper.append(Collections.nCopies(events, NewEvent.json(payload))));
+        busy.sealAndRun();
+        assertEquals(events, busy.archived().size());
+        assertEquals(kept, busy.keeper.live().size());
     }
 }

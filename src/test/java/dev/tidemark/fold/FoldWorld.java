@@ -20,8 +20,12 @@ final class FoldWorld {
     private StreamFold fold;
 
     FoldWorld(Map<Setting, Long> chosen) {
+        this(chosen, new Windows());
+    }
+
+    FoldWorld(Map<Setting, Long> chosen, TrimBounds bounds) {
         keeper = new KeeperWorld(chosen);
-        cycle = new FoldCycle(keeper, keeper.liveLog, keeper.liveLog, new Windows(), SafeMark.NOT_NEEDED, keeper.clock);
+        cycle = new FoldCycle(keeper, keeper.liveLog, keeper.liveLog, bounds, SafeMark.NOT_NEEDED, keeper.clock);
         fold = new StreamFold(keeper.liveStream(), keeper.archive, new StreamFold.Lane() {});
     }
 

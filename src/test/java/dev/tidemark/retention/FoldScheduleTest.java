@@ -198,9 +198,35 @@ class FoldScheduleTest {
         LiveStream adopted =
                 new FixedStream(new StreamId(new StreamName("orders"), new Generation(Long.MIN_VALUE)), Map.of());
         FoldSchedule beat = beat(world);
-        assertEquals(LAG_MS, beat.lagMsMax(adopted, 1));
-        assertEquals(20_000, beat.lagMsMax(adopted, 1_000));
-        assertEquals(30 * LAG_MS, beat.lagMsMax(adopted, 1_000_000));
-        assertEquals(LAG_MS, beat.lagMsMax(world.liveStream(), 1_000_000));
+        beat.waiting = 1;
+        assertEquals(LAG_MS, beat.lagMsMax(adopted));
+        beat.waiting = 1_000;
+        assertEquals(20_000, beat.lagMsMax(adopted));
+        beat.waiting = 1_000_000;
+        assertEquals(30 * LAG_MS, beat.lagMsMax(adopted));
+        assertEquals(LAG_MS, beat.lagMsMax(world.liveStream()));
+    }
+
+    @Test
+    void withManyBusyStreamsATrimWaitsForTheNextFold() {
+        KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_EVENTS, 2L));
+        FoldSchedule schedule = beat(world);
+        schedule.waiting = 500;
+        succeeded(world.append(3));
+        LiveStream stream = world.liveStream();
+        FoldStatus untrimmed =
+                folded(world, world.liveLog.events(stream.stripe(0)).get(0).id(), 0);
+        assertTrue(schedule.isDue(stream, untrimmed), "no fold will come");
+
+        succeeded(world.append(3));
+        world.seal();
+        assertFalse(schedule.isDue(stream, untrimmed));
+        assertEquals(world.clock.wallMs() + 5_000, schedule.nextCheckMs(stream, stream.snapshot(), untrimmed));
+        FoldSchedule ofFullRedis =
+                new FoldSchedule(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> true, () -> 1);
+        ofFullRedis.waiting = 500;
+        assertTrue(ofFullRedis.isDue(stream, untrimmed));
+        world.pass(5_000);
+        assertTrue(schedule.isDue(stream, untrimmed));
     }
 }

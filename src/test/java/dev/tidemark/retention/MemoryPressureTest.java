@@ -19,7 +19,7 @@ class MemoryPressureTest {
     private long provisionalMax;
     private final TrimBounds windows = new Windows();
     private final MemoryPressure pressure = new MemoryPressure(
-            windows, 80, clock, (leftBytes, provisionalBytesMax) -> provisionalMax = provisionalBytesMax);
+            windows, 80, MAX / 10, clock, (leftBytes, provisionalBytesMax) -> provisionalMax = provisionalBytesMax);
 
     private long keepFromMs() {
         return pressure.of(StreamSettings.DEFAULT, clock.wallMs()).keepFrom().ms();

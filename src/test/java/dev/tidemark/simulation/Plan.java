@@ -159,6 +159,7 @@ record Plan(
                 real.streams(),
                 real.redis(),
                 real.packing(),
+                smallMemory ? Math.min(real.archivedBytesMax(), 4 << 10) : real.archivedBytesMax(),
                 new QueueOptions(
                         Math.min(young.bytesMax(), 2 << 10),
                         young.isAuto(),

@@ -8,6 +8,7 @@ import dev.tidemark.event.time.TimeText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -56,6 +57,9 @@ public enum Setting {
     public static final long STRIPES_MAX = 64;
 
     public static final long CENTURY_MS = 36_525L * 86_400_000L;
+
+    /** The limits of a live log. */
+    public static final Set<Setting> WINDOW = Set.of(LIVE_MAX_EVENTS, LIVE_MAX_AGE, LIVE_MAX_BYTES);
 
     private final String key;
     private final Form form;

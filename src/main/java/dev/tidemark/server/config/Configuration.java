@@ -21,10 +21,15 @@ import org.jspecify.annotations.Nullable;
  * @param values value of every {@link ConfigurationKey}
  * @param limits greatest sizes, with their relations checked
  * @param streamDefaults settings of streams that don't set their own
+ * @param hasOwnWindow true if the operator has set a {@code live_max_…} among them
  * @param start options for this start only
  */
 public record Configuration(
-        Map<ConfigurationKey<?>, Object> values, Limits limits, StreamSettings streamDefaults, Start start) {
+        Map<ConfigurationKey<?>, Object> values,
+        Limits limits,
+        StreamSettings streamDefaults,
+        boolean hasOwnWindow,
+        Start start) {
     private static final Path NO_FILE = Path.of("none");
 
     /**

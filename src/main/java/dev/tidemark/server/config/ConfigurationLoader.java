@@ -217,7 +217,10 @@ public final class ConfigurationLoader {
             }
         }
         throwFaults();
-        return new Configuration(values, buildLimits(), buildStreamDefaults(), start);
+        boolean hasOwnWindow = Setting.WINDOW.stream()
+                .anyMatch(limit -> written.containsKey(
+                        ConfigurationKey.streamDefault(limit).name()));
+        return new Configuration(values, buildLimits(), buildStreamDefaults(), hasOwnWindow, start);
     }
 
     private void throwFaults() {

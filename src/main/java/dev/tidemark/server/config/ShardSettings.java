@@ -30,6 +30,9 @@ public final class ShardSettings {
 
     private static final long AUTO_YOUNG_BYTES = 64 << 10;
 
+    /** No other program reads the server's own Redis, and Tidemark's readers have the archive. */
+    private static final long ARCHIVED_BYTES_MAX = 64 << 20;
+
     private final Configuration configuration;
     private final ConfirmedRedis confirmed;
 
@@ -129,6 +132,7 @@ public final class ShardSettings {
                 streams,
                 redis,
                 Packing.of(get(ConfigurationKey.REDIS_PACK), redis.address() == null),
+                redis.address() == null && !configuration.hasOwnWindow() ? ARCHIVED_BYTES_MAX : Long.MAX_VALUE,
                 young(isOurs),
                 sizeOrZero(get(ConfigurationKey.TEST_FILE_BYTES)),
                 tier,
