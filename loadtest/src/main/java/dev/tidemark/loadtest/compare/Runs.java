@@ -71,7 +71,7 @@ final class Runs {
                     commands and clients beside their limits, on --events and on --streams small ones; the worst first
                     --rows LIST          only these jobs
                     """)
-                    .defaults("--rounds 2 --events 1000000 --streams 3000 --rows " + String.join(",", WideRun.ROWS))
+                    .defaults("--rounds 3 --events 1000000 --streams 3000 --rows " + String.join(",", WideRun.ROWS))
                     .fixed("--payloads flights")
                     .rows(WideRun.ROWS),
             DEFAULT,

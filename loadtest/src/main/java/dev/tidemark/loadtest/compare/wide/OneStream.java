@@ -8,14 +8,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** The jobs on one stream of flights. */
-final class OneStream {
-    static final List<String> ROWS =
-            List.of("append", "import", "export", "read", "consume", "search", "js-read", "python-read");
+final class OneStream implements Jobs {
+    static final List<String> ROWS = List.of("append", "import", "export", "read", "consume", "search");
 
     private static final int BATCH = 10_000;
-    private static final String EVENT = "\"id\":\"EVT";
+    static final String EVENT = "\"id\":\"EVT";
     private static final String RANGE = "curl -sSf -H 'Accept: application/x-ndjson' \"$STREAMS/flights/events%s\"";
-    private static final String ORIGIN = "\"origin\":\"DTW\"";
+    static final String ORIGIN = "\"origin\":\"DTW\"";
     private static final String FILTER = "?filter=%40.origin%3D%3D%22DTW%22";
 
     private final Events flights;
@@ -28,27 +27,50 @@ final class OneStream {
         jobs = Math.max(1, count / 100);
     }
 
-    void fill(Workbench bench) throws IOException, InterruptedException {
+    int count() {
+        return count;
+    }
+
+    int hundredth() {
+        return jobs;
+    }
+
+    @Override
+    public void fill(Workbench bench) throws IOException, InterruptedException {
         Files.write(
                 bench.folder.resolve("flights"),
                 IntStream.range(0, count).mapToObj(flights::at).toList());
-        bench.run("tidemark append flights flights; head -n " + jobs + " flights | tidemark append jobs");
+        bench.run("tidemark append flights flights; head -n " + jobs
+                + " flights >hundredth; tidemark append jobs hundredth");
         ArchiveRun.foldAll(bench.server, "flights", count);
         bench.run(
                 "split -l " + BATCH + " flights batch-; tidemark export flights >export; tidemark read flights >lines");
     }
 
-    List<Row> rows() {
+    Script range() {
+        return new Script("curl of the range", RANGE.formatted(""), EVENT, count);
+    }
+
+    Script search() {
+        return new Script(
+                "a search forwards",
+                RANGE.formatted(FILTER),
+                ORIGIN,
+                IntStream.range(0, count)
+                        .filter(place -> flights.at(place).contains(ORIGIN))
+                        .count());
+    }
+
+    @Override
+    public List<Row> rows() {
         String stored = ": " + count + " events";
         Script batches = new Script(
                 "curl with batches of 10,000",
                 "for batch in batch-*; do curl -sSf -H 'Content-Type: application/x-ndjson' -H Expect: --data-binary @$batch $STREAMS/$NEW/events; done",
                 "\"duplicate\":false",
                 (count + BATCH - 1) / BATCH);
-        Script range = new Script("curl of the range", RANGE.formatted(""), EVENT, count);
-        long matches = IntStream.range(0, count)
-                .filter(place -> flights.at(place).contains(ORIGIN))
-                .count();
+        Script range = range();
+        Script search = search();
         String consume = "tidemark consume jobs $NEW --until-done";
         return List.of(
                 new Row("append", new Script("`append` of a file", "tidemark append $NEW flights", stored, 1), batches),
@@ -61,26 +83,18 @@ final class OneStream {
                         new Script("the same with `--max 500`", consume + " --max 500", EVENT, jobs)),
                 new Row(
                         "search",
-                        new Script("a search backwards", RANGE.formatted(FILTER + "&order=desc"), ORIGIN, matches),
-                        new Script("a search forwards", RANGE.formatted(FILTER), ORIGIN, matches)),
-                clientRead("js-read", "JavaScript's `read`", "`JSON.parse`", "node $ROOT/loadtest/clients/read.mjs"),
-                clientRead(
-                        "python-read",
-                        "Python's `read`",
-                        "`json.loads`",
-                        "PYTHONPATH=$ROOT/src/main/python ${PYTHON:-python3} -B $ROOT/loadtest/clients/read.py"));
+                        new Script(
+                                "a search backwards", RANGE.formatted(FILTER + "&order=desc"), ORIGIN, search.times()),
+                        search));
     }
 
-    private Row clientRead(String name, String title, String parser, String program) {
-        String distance = "distance "
+    /** The output of a program that has read all flights. */
+    String distance() {
+        return "distance "
                 + IntStream.range(0, count)
                         .mapToLong(place ->
                                 Long.parseLong(flights.at(place).replaceFirst(".*\"distance\":(\\d+).*", "$1")))
                         .sum()
                 + ".";
-        return new Row(
-                name,
-                new Script(title, program + " $TIDEMARK_URL", distance, 1),
-                new Script(parser + " of the same lines", program + " lines", distance, 1));
     }
 }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** The jobs on all streams of a server, which have a few events each. */
-record SmallStreams(Events flights, int count) {
+record SmallStreams(Events flights, int count) implements Jobs {
     static final List<String> ROWS = List.of("backup", "backup-again", "restore");
 
     private static final int EVENTS = 20;
@@ -17,7 +17,8 @@ record SmallStreams(Events flights, int count) {
               after="&after=$next"
             done""";
 
-    void fill(Workbench bench) throws IOException, InterruptedException {
+    @Override
+    public void fill(Workbench bench) throws IOException, InterruptedException {
         Ring<byte[]> batches = flights.lines(EVENTS);
         try (Http http = bench.server.connect()) {
             for (int number = 0; number < count; number++) {
@@ -33,7 +34,8 @@ record SmallStreams(Events flights, int count) {
         bench.run("tidemark backup backup");
     }
 
-    List<Row> rows() {
+    @Override
+    public List<Row> rows() {
         Script tails = new Script("all tails", TAILS, "\"id\":\"EVT", (long) EVENTS * count)
                 .after("`tidemark streams`", "tidemark streams");
         return List.of(

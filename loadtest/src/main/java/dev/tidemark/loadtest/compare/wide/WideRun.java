@@ -17,8 +17,9 @@ import java.util.stream.Stream;
  * the program. On the small input, the limit of a command includes the time of {@code tidemark streams}.
  */
 public final class WideRun {
-    public static final List<String> ROWS =
-            Stream.concat(SmallStreams.ROWS.stream(), OneStream.ROWS.stream()).toList();
+    public static final List<String> ROWS = Stream.of(SmallStreams.ROWS, OneStream.ROWS, Interfaces.ROWS, Features.ROWS)
+            .flatMap(List::stream)
+            .toList();
 
     private static final int SMALL_EVENTS = 1_000;
     private static final int SMALL_STREAMS = 10;
@@ -39,7 +40,7 @@ public final class WideRun {
     }
 
     public String run() throws IOException, InterruptedException {
-        if (!Collections.disjoint(options.rows(), OneStream.ROWS)) {
+        if (!SmallStreams.ROWS.containsAll(options.rows())) {
             oneStream(options.events(), false);
             oneStream(SMALL_EVENTS, true);
         }
@@ -57,8 +58,10 @@ public final class WideRun {
     private void oneStream(int events, boolean isSmall) throws IOException, InterruptedException {
         try (Workbench bench = new Workbench(options)) {
             OneStream stream = new OneStream(options.payload(), events);
-            stream.fill(bench);
-            for (Row row : stream.rows()) {
+            List<Row> rows = new ArrayList<>(filled(bench, stream, OneStream.ROWS, true));
+            rows.addAll(filled(bench, new Interfaces(stream), Interfaces.ROWS, false));
+            rows.addAll(filled(bench, new Features(stream), Features.ROWS, false));
+            for (Row row : rows) {
                 boolean lacksStart = isSmall
                         && row.job().text().startsWith("tidemark")
                         && !row.limit().text().startsWith("tidemark");
@@ -74,6 +77,15 @@ public final class WideRun {
                         "flights");
             }
         }
+    }
+
+    private List<Row> filled(Workbench bench, Jobs jobs, List<String> names, boolean isNeeded)
+            throws IOException, InterruptedException {
+        if (!isNeeded && Collections.disjoint(options.rows(), names)) {
+            return List.of();
+        }
+        jobs.fill(bench);
+        return jobs.rows();
     }
 
     private void smallStreams(int count) throws IOException, InterruptedException {

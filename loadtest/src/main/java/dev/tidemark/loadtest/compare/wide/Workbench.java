@@ -3,6 +3,7 @@ package dev.tidemark.loadtest.compare.wide;
 import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.compare.measure.CompareOptions;
 import dev.tidemark.loadtest.system.Launcher;
+import dev.tidemark.loadtest.system.RedisServer;
 import dev.tidemark.loadtest.system.ServerProcess;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
@@ -15,18 +16,24 @@ import java.util.stream.Stream;
 
 /**
  * A server and a folder, in which scripts run. The build's {@code tidemark} is on their path, and calls that server. {@code $STREAMS} is
- * the address of its streams, {@code $NEW} a name that no earlier script has got, and {@code $ROOT} this checkout. One thread.
+ * the address of its streams, {@code $NEW} a name that no earlier script has got, and {@code $ROOT} this checkout. {@code $JAR} is the build, {@code $RESP_PORT} its Redis port,
+ * and {@code $REDIS_PORT} that of a Redis. One thread.
  */
 final class Workbench implements AutoCloseable {
     final Tidemark server;
     final Path folder;
     private final CompareOptions options;
+    private final int respPort = ServerProcess.freePort();
+    private final RedisServer redis;
     private int scripts;
 
     Workbench(CompareOptions options) throws IOException, InterruptedException {
         this.options = options;
         folder = ServerProcess.newDirectory(options.data(), "wide").toAbsolutePath();
-        server = Tidemark.start(options.server());
+        server = Tidemark.start(
+                options.server().with(Map.of("TIDEMARK_RESP_PORT", "" + respPort, "TIDEMARK_RESP_WRITE", "true")));
+        redis = RedisServer.start(
+                options.jar(), options.data(), options.fsyncs().get(0));
     }
 
     /** Runs a script, checks its output, and returns its seconds. Then removes the stream and the file {@code $NEW}. */
@@ -74,6 +81,12 @@ final class Workbench implements AutoCloseable {
                         url,
                         "STREAMS",
                         url + "/v1/streams",
+                        "RESP_PORT",
+                        "" + respPort,
+                        "REDIS_PORT",
+                        "" + redis.port(),
+                        "JAR",
+                        options.jar().toAbsolutePath().toString(),
                         "NEW",
                         newName(),
                         "ROOT",
@@ -86,5 +99,6 @@ final class Workbench implements AutoCloseable {
     @Override
     public void close() {
         server.close();
+        redis.close();
     }
 }
