@@ -72,6 +72,10 @@ paths:
           in: query
           description: True to add `earliest`, `first_live`, `frontier`, `live_bytes`, `archive_bytes` and `losses` to each stream.
           schema: {type: boolean, default: false}
+        - name: backup
+          in: query
+          description: True to add `backup` to the streams, for `tidemark backup`. Needs the right `admin`.
+          schema: {type: boolean, default: false}
       responses:
         '200':
           description: A page of streams.
@@ -105,6 +109,7 @@ paths:
                     items: {type: integer, format: int64, minimum: 0}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
@@ -2370,6 +2375,16 @@ components:
         finished: {$ref: '#/components/schemas/Finished'}
         adopted: {$ref: '#/components/schemas/Adopted'}
         collect: {type: string, description: The prefix of a collection.}
+        backup:
+          description: Missing for collections and spread streams, and if the record is long or can't be read now.
+          type: object
+          required: [record]
+          properties:
+            record: {type: string, description: The text of the stream's record.}
+            end:
+              description: The last event. Missing unless the archive has all events.
+              $ref: '#/components/schemas/EventIdOrNull'
+            journal: {type: object, description: The same for the journal of the stream's groups. Missing without groups.}
         tail: {$ref: '#/components/schemas/EventIdOrNull'}
         watermark: {$ref: '#/components/schemas/EventIdOrNull'}
         earliest: {$ref: '#/components/schemas/EventIdOrNull'}

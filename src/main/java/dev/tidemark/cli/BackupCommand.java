@@ -7,15 +7,16 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.tier.BatchedStore;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.backup.BackupJob;
 import dev.tidemark.tier.backup.BackupSource;
 import dev.tidemark.tier.backup.LastRunFile;
+import dev.tidemark.tier.backup.UnfinishedRunFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -67,10 +68,13 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
         DirectoryStore store = new DirectoryStore(directory);
         Runnable waits = () -> terminal.note("another backup into " + directory + " is running; waiting for its end");
         try (Closeable unused = store.lock("backup.lock", waits)) {
+            if (UnfinishedRunFile.isIn(store)) {
+                store.removeUnfinished("");
+            }
             // The list must be newer than the last run, or that run's new streams would count as deleted.
             List<BackupSource.Listed> streams = source.streams();
             String unlisted = hint;
-            BackupJob job = new BackupJob(source, store, this);
+            BackupJob job = new BackupJob(source, new BatchedStore(directory), this);
             try {
                 job.run(streams);
             } finally {
@@ -113,6 +117,7 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
     }
 
     private static String megabytes(long bytes) {
-        return String.format(Locale.ROOT, "%.1f MB", bytes / 1e6);
+        long tenths = Math.round(bytes / 1e5);
+        return tenths / 10 + "." + tenths % 10 + " MB";
     }
 }

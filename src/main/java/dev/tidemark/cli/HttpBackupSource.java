@@ -14,9 +14,11 @@ import dev.tidemark.tier.backup.BackupSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -26,12 +28,37 @@ import org.jspecify.annotations.Nullable;
  * @param lastRunMs receives the {@code last_run} of the newest fold's response; 0 if that had none, and -1 before the first
  */
 record HttpBackupSource(TidemarkClient client, AtomicLong lastRunMs) implements BackupSource {
+    private static final int PAGE_STREAMS = 500;
+
     HttpBackupSource(TidemarkClient client) {
         this(client, new AtomicLong(-1));
     }
 
     List<Listed> streams() {
-        return StreamsCommand.all(client).stream().map(HttpBackupSource::listed).toList();
+        List<Listed> all = new ArrayList<>();
+        StreamsCommand.eachPage(
+                client, listQuery("", PAGE_STREAMS), page -> page.forEach(stream -> all.add(listed(stream))));
+        return all;
+    }
+
+    @Override
+    public List<Listed> streams(String after, int limit) throws IOException {
+        return translatingErrors(() ->
+                JsonFields.of(StreamsCommand.call(client, "GET", listQuery(after, limit), "streams"))
+                        .objects("streams")
+                        .stream()
+                        .map(HttpBackupSource::listed)
+                        .toList());
+    }
+
+    private static Map<String, String> listQuery(String after, int limit) {
+        Map<String, String> query = new LinkedHashMap<>();
+        query.put("backup", "true");
+        query.put("limit", Integer.toString(limit));
+        if (!after.isEmpty()) {
+            query.put("after", after);
+        }
+        return query;
     }
 
     private static Listed listed(JsonFields stream) {
@@ -42,7 +69,21 @@ record HttpBackupSource(TidemarkClient client, AtomicLong lastRunMs) implements 
         return new Listed(
                 new StreamId(new StreamName(stream.text("stream", "")), generation),
                 (int) stream.number("spread", 1),
-                stream.has("collect"));
+                stream.has("collect"),
+                state(stream.raw("backup"), generation));
+    }
+
+    private static @Nullable State state(byte @Nullable [] json, Generation generation) {
+        if (json == null) {
+            return null;
+        }
+        JsonFields state = JsonFields.of(json);
+        Position end = Objects.requireNonNullElse(generation.idOrNull(state.text("end", "")), Position.ZERO);
+        // A journal's ids are Tidemark's own, also if its stream is adopted.
+        return new State(
+                state.has("end") ? end : null,
+                state.text("record", ""),
+                state(state.raw("journal"), new Generation(1)));
     }
 
     @Override

@@ -162,7 +162,8 @@ final class RestoreCommand implements Callable<Integer> {
         OfflineRestore.Outcome outcome = OfflineRestore.run(
                 store,
                 data,
-                new OfflineRestore.Options(acceptsLoss, choice.dropsAge(), choice.dropsSize()),
+                new OfflineRestore.Options(
+                        acceptsLoss, choice.dropsAge(), choice.dropsSize(), OfflineRestore.Fleet.of(defaults)),
                 this::report,
                 terminal::note);
         try {

@@ -20,7 +20,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -106,13 +108,18 @@ final class StreamsCommand implements Runnable {
 
     private static List<JsonFields> all(TidemarkClient client, String prefix) {
         List<JsonFields> all = new ArrayList<>();
+        eachPage(
+                client,
+                prefix.isEmpty() ? Map.of("seam", "true") : new TreeMap<>(Map.of("seam", "true", "prefix", prefix)),
+                all::addAll);
+        return all;
+    }
+
+    /** Passes on the streams of each page of a list. */
+    static void eachPage(TidemarkClient client, Map<String, String> parameters, Consumer<List<JsonFields>> taker) {
+        Map<String, String> query = new LinkedHashMap<>(parameters);
         String after = null;
         do {
-            Map<String, String> query = new LinkedHashMap<>();
-            query.put("seam", "true");
-            if (!prefix.isEmpty()) {
-                query.put("prefix", prefix);
-            }
             if (after != null) {
                 query.put("after", after);
             }
@@ -124,13 +131,12 @@ final class StreamsCommand implements Runnable {
                     throw CommandFailure.refused(
                             "the list of streams isn't complete, because a part of the cluster has no node now; try again");
                 }
-                all.addAll(page.objects("streams"));
+                taker.accept(page.objects("streams"));
                 after = page.text("next");
             } catch (JsonFields.Malformed e) {
                 throw CommandFailure.refused("the server's answer isn't a list of streams: " + e.getMessage());
             }
         } while (after != null);
-        return all;
     }
 
     /** One stream, as the server describes it. */

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.read.BackupState;
 import dev.tidemark.read.StreamCopy;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -47,6 +48,19 @@ final class BackupRoutes {
                     MemberRoutes.MEMBER, "a journal belongs to the whole stream; allowed is either member or journal");
         }
         return stream.journal();
+    }
+
+    static void write(BackupState state, JsonOut json) {
+        json.ascii("{\"record\":").string(state.record());
+        Position end = state.end();
+        if (end != null) {
+            json.ascii(",\"end\":").id(state.generation(), end);
+        }
+        BackupState journal = state.journal();
+        if (journal != null) {
+            write(journal, json.ascii(",\"journal\":"));
+        }
+        json.ascii("}");
     }
 
     void record(Exchange exchange, StreamName name, Backend part) {

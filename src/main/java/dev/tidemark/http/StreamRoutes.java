@@ -19,6 +19,7 @@ import dev.tidemark.http.group.GroupJson;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.StreamInfo;
+import dev.tidemark.read.BackupState;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
@@ -62,18 +63,26 @@ final class StreamRoutes {
         ListQuery query = ListQuery.of(exchange.target.query());
         Caller caller = exchange.caller();
         caller.requireKnown();
+        if (query.forBackup()) {
+            caller.require(Right.ADMIN);
+        }
         ListPage page = ListPage.find(ingest, caller.readable(), query);
         List<Future<Seam>> seams = page.streams().stream()
                 .map(stream -> reads.seam(stream.id().name()))
                 .toList();
-        Future<?> known = Future.join(seams);
+        List<Future<@Nullable BackupState>> states = page.streams().stream()
+                .map(stream -> query.forBackup()
+                        ? BackupState.of(reads, stream.id(), stream.settings())
+                        : Future.<BackupState>succeededFuture())
+                .toList();
+        Future<?> known = Future.join(Future.join(seams), Future.join(states));
         if (exchange.pageWithinMs > 0 && !known.isComplete()) {
             known = known.timeout(exchange.pageWithinMs, TimeUnit.MILLISECONDS);
         }
         if (caller.isAdmin()) {
             hintAtUnnamed(exchange, backend.health().unnamedFolders());
         }
-        exchange.onResult(known, all -> exchange.guard(() -> exchange.json(200, list(page, seams, query))));
+        exchange.onResult(known, all -> exchange.guard(() -> exchange.json(200, list(page, seams, states, query))));
     }
 
     /** Names only one folder, because proxies limit the size of headers. */
@@ -86,11 +95,17 @@ final class StreamRoutes {
         }
     }
 
-    private static JsonOut list(ListPage page, List<Future<Seam>> seams, ListQuery query) {
+    private static JsonOut list(
+            ListPage page, List<Future<Seam>> seams, List<Future<@Nullable BackupState>> states, ListQuery query) {
         List<StreamInfo> shown = page.streams();
         JsonOut json = new JsonOut(256 + 400 * shown.size()).ascii("{\"streams\":[");
         for (int i = 0; i < shown.size(); i++) {
             summary(shown.get(i), seams.get(i), query.withSeam(), json.ascii(i == 0 ? "{" : ",{"));
+            BackupState state = states.get(i).result();
+            if (state != null) {
+                BackupRoutes.write(state, json.ascii(",\"backup\":"));
+            }
+            json.ascii("}");
         }
         json.ascii("]");
         if (query.range().withFolders()) {
@@ -99,7 +114,7 @@ final class StreamRoutes {
         return json.ascii(",\"next\":").value(page.next()).ascii("}");
     }
 
-    /** Writes one stream of the list. A stream whose seam is unavailable is listed anyway, with the reason. */
+    /** Writes the members of one stream of the list. A stream whose seam is unavailable is listed anyway, with the reason. */
     private static void summary(StreamInfo stream, Future<Seam> asked, boolean withSeam, JsonOut json) {
         identity(stream, json);
         if (!stream.adopted().isEmpty()) {
@@ -135,7 +150,6 @@ final class StreamRoutes {
                                     ? ProblemJson.of(asked.cause()).detail()
                                     : "the stream is being opened or deleted");
         }
-        json.ascii("}");
     }
 
     private static void identity(StreamInfo stream, JsonOut json) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * unavailable).
  *
  * <p>Most reads count as a <i>use</i> of their stream, which keeps it from becoming idle for a while. {@link #peek},
- * {@link #unread}, {@link #await}, {@link #glance} and {@link #seam} don't, so that a client can watch many streams
+ * {@link #unread}, {@link #await}, {@link #glance}, {@link #copy} and {@link #seam} don't, so that a client can watch many streams
  * without keeping them all awake.
  */
 public interface Reads {

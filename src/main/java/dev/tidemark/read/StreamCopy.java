@@ -2,6 +2,7 @@ package dev.tidemark.read;
 
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.merge.StreamSource;
@@ -22,16 +23,22 @@ public final class StreamCopy {
     private final StreamSource source;
     private final ArchiveCopy copy;
     private final Position after;
+    private final @Nullable Position end;
     /** The source of the next pieces; null before the first piece. */
     private @Nullable Supplier<byte[]> pieces;
 
-    private StreamCopy(StreamSource source, Position after) {
+    private StreamCopy(StreamSource source, Position after, @Nullable Position end) {
+        this.end = end;
         this.source = source;
         this.after = after;
         copy = source.archive().copy(after);
     }
 
-    static Future<StreamCopy> begin(StreamSource source, Position after) {
+    /** @param end see {@link #end} */
+    static Future<StreamCopy> begin(StreamSource source, Position after, @Nullable Position end) {
+        if (after.equals(Position.ZERO)) {
+            return Future.succeededFuture(new StreamCopy(source, after, end));
+        }
         return source.onWorker(() -> {
             source.archive().open();
             Position watermark = source.archive().watermark();
@@ -44,8 +51,17 @@ public final class StreamCopy {
                                         : source.generation().idText(watermark))
                                 + ", before the position that was asked for");
             }
-            return new StreamCopy(source, after);
+            return new StreamCopy(source, after, end);
         });
+    }
+
+    public Generation generation() {
+        return source.generation();
+    }
+
+    /** The stream's last event, if the archive had all its events when the copy began; otherwise null. */
+    public @Nullable Position end() {
+        return end;
     }
 
     /** The stream's record, a JSON object. */
@@ -66,6 +82,7 @@ public final class StreamCopy {
 
     /** Chooses the source of the bytes, the tier or the local disk, and returns the first piece. */
     private byte[] first() {
+        source.archive().open();
         Erasure erasure = source.stream().erasure();
         // Erased payloads may still be in the files. Copy these events as blanks.
         copy.blank(erasure);

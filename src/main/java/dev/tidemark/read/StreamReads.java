@@ -487,7 +487,21 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<StreamCopy> copy(StreamName name, Position after) {
-        return useAndRead(name, source -> StreamCopy.begin(source, after));
+        return readWithoutUse(name, source -> StreamCopy.begin(source, after, archivedEnd(source)));
+    }
+
+    /** The stream's last event if the archive is known to have it; otherwise null. */
+    private @Nullable Position archivedEnd(StreamSource source) {
+        LiveStream stream = source.stream();
+        StreamSnapshot memory = stream.snapshot();
+        Position watermark = source.archive().watermark();
+        boolean isArchived = memory.isOpen()
+                ? !memory.tail().isAfter(watermark)
+                        && source.archive().isHere()
+                        && stream.liveLogReachable()
+                        && isUpToDate(stream)
+                : endsInArchive(stream, source.archive());
+        return isArchived ? watermark : null;
     }
 
     @Override

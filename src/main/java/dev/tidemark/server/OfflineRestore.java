@@ -9,6 +9,7 @@ import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.RestoredLastRun;
+import dev.tidemark.archive.shared.RestoredQueue;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.StreamRecord;
@@ -22,6 +23,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.ConfigurationException;
+import dev.tidemark.shard.RealMachine;
 import dev.tidemark.tier.DeletedNames;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.NameList;
@@ -30,8 +32,10 @@ import dev.tidemark.tier.backup.LastRunFile;
 import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.backup.RestoredLimits;
 import dev.tidemark.tier.backup.UnfinishedRunFile;
+import dev.tidemark.tier.backup.YoungRestore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -43,6 +47,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongBiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the data directory of a new server from a backup. The archives are moved into place in one step at the end, so
@@ -62,8 +67,33 @@ public final class OfflineRestore {
      * @param acceptsLoss true if the server is to mark no gap where the backup ends
      * @param dropsAgeLimits true if the streams lose their age limits, and get back the events that these have erased
      * @param dropsSizeLimits true if the streams lose {@code archive_max_bytes}
+     * @param fleet null gives each stream a folder
      */
-    public record Options(boolean acceptsLoss, boolean dropsAgeLimits, boolean dropsSizeLimits) {}
+    public record Options(
+            boolean acceptsLoss,
+            boolean dropsAgeLimits,
+            boolean dropsSizeLimits,
+            @Nullable Fleet fleet) {
+
+        public Options(boolean acceptsLoss, boolean dropsAgeLimits, boolean dropsSizeLimits) {
+            this(acceptsLoss, dropsAgeLimits, dropsSizeLimits, null);
+        }
+    }
+
+    /**
+     * The rule for a backup of many streams, whose small ones are restored into a shared queue.
+     *
+     * @param streamsMin number of streams from which it applies
+     * @param queue the generation of that queue
+     * @param defaults the settings of the new server for streams without their own
+     */
+    public record Fleet(int streamsMin, Generation queue, StreamSettings defaults) {
+
+        /** The rule of {@code archive.young_bytes: auto}. */
+        public static Fleet of(StreamSettings defaults) {
+            return new Fleet(RealMachine.FLEET_STREAMS, Generation.random(new SecureRandom()), defaults);
+        }
+    }
 
     /**
      * The faults that belong to no restored stream.
@@ -87,6 +117,15 @@ public final class OfflineRestore {
             DeletedNames.in(backup).ifPresent(notes);
             Restore restore = new Restore(backup, report, Clock.system(), notes);
             restore.writeLongFiles();
+            Fleet fleet = options.fleet;
+            if (fleet != null) {
+                // Only in a folder can a size limit be checked, or a lifetime be renewed.
+                restore.writeYoungStreams(new YoungRestore(
+                        fleet.streamsMin,
+                        root -> new RestoredQueue(data, root, LIMITS, fleet.queue),
+                        record -> fleet.defaults.givingWayTo(record.settings()).archiveMaxBytes() == Units.NONE
+                                && !(options.acceptsLoss && lifetimeMs(record) != Units.NONE)));
+            }
             if (options.dropsAgeLimits) {
                 restore.dropAgeLimits(Clock.system().wallMs());
             }

@@ -20,6 +20,9 @@ import java.util.Random;
 
 /** The machine that this process runs on. */
 public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implements Machine {
+    /** See {@link #fleetStreams}. */
+    public static final int FLEET_STREAMS = 1_000;
+
     /** Limits the open archives of all shards together, because file handles and heap belong to the process. */
     private static final OpenArchives OPEN = OpenArchives.ofProcess();
 
@@ -45,7 +48,7 @@ public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implement
 
     @Override
     public int fleetStreams() {
-        return 1_000;
+        return FLEET_STREAMS;
     }
 
     @Override

@@ -186,8 +186,12 @@ public final class ShardIds {
         acknowledged = opened.data().acknowledged(machine.bootId());
         steps.undoBy(() -> vertx.executeBlocking(Executors.callable(acknowledged::close)));
         file = opened.data().reservation();
-        archived = Position.max(opened.archive().newest(), opened.young().newest());
         Evidence.Reserved reserved = Evidence.Reserved.in(file);
+        // A restored directory has no reservation, and may have events only in the shared queue.
+        Position inQueue =
+                reserved.last() == null ? opened.young().queue().catalog().newest() : Position.ZERO;
+        archived = Position.max(
+                Position.max(opened.archive().newest(), opened.young().newest()), inQueue);
         StreamsAhead ahead =
                 reserved.last() == null ? store.streamsAhead(archived, clock) : StreamsAhead.none(archived);
         Position newest = ahead.othersNewest();

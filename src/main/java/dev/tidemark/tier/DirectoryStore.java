@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  * file that a crash has cut short is never mistaken for an object. One process writes at a time.
  */
 public final class DirectoryStore implements ObjectStore {
-    private static final String UNFINISHED = ".part";
+    static final String UNFINISHED = ".part";
     /**
      * Matches the folder of a day's segments; see {@link StreamObjects}. Such a folder is removed with its last
      * segment, so it may vanish at any moment.
@@ -73,7 +73,7 @@ public final class DirectoryStore implements ObjectStore {
                 throw e;
             }
         } catch (IOException e) {
-            throw new IOException(Disk.failed(root + " can't be written", e).getMessage(), e);
+            throw unwritable(e);
         }
     }
 
@@ -83,8 +83,12 @@ public final class DirectoryStore implements ObjectStore {
         try {
             write(name, content);
         } catch (IOException e) {
-            throw new IOException(Disk.failed(root + " can't be written", e).getMessage(), e);
+            throw unwritable(e);
         }
+    }
+
+    IOException unwritable(IOException cause) {
+        return new IOException(Disk.failed(root + " can't be written", cause).getMessage(), cause);
     }
 
     private void write(String name, Path content) throws IOException {
@@ -162,7 +166,7 @@ public final class DirectoryStore implements ObjectStore {
         Path top = root.resolve(prefix.substring(0, prefix.lastIndexOf('/') + 1));
         List<Stored> found = new ArrayList<>();
         try {
-            collect(top, prefix, found);
+            collect(top, StreamObjects.folderOf(prefix), prefix, found);
         } catch (NoSuchFileException e) {
             // A missing top folder just means that no object has this prefix.
             if (!top.toString().equals(e.getFile())) {
@@ -177,10 +181,10 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     /** Adds the objects below a directory. Anything that can't be read is an error, and never looks like a missing or empty object. */
-    private void collect(Path directory, String prefix, List<Stored> found) throws IOException {
+    private void collect(Path directory, String folder, String prefix, List<Stored> found) throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
-                String name = nameOf(entry);
+                String name = folder + entry.getFileName();
                 if (!name.startsWith(prefix)
                         || ObjectStore.isForeign(name)
                         || (name.endsWith(UNFINISHED) && !Files.isDirectory(entry))) {
@@ -196,7 +200,7 @@ public final class DirectoryStore implements ObjectStore {
                     BasicFileAttributes file = Files.readAttributes(entry, BasicFileAttributes.class);
                     if (file.isDirectory()) {
                         YieldPoints.pass();
-                        collect(entry, prefix, found);
+                        collect(entry, name + "/", prefix, found);
                     } else {
                         found.add(new Stored(name, file.size()));
                     }

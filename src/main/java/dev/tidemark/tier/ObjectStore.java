@@ -5,7 +5,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,12 +35,24 @@ public interface ObjectStore {
     /** True for the files that desktops, file servers and file systems leave in folders. No listing has them. */
     static boolean isForeign(String name) {
         String file = name.substring(name.lastIndexOf('/') + 1);
-        return file.startsWith(".")
-                || Set.of("Thumbs.db", "desktop.ini", "lost+found", "@eaDir").contains(file);
+        return switch (file) {
+            case "Thumbs.db", "desktop.ini", "lost+found", "@eaDir" -> true;
+            default -> file.startsWith(".");
+        };
     }
 
     /** Stores the content of a file. The object is durable when the call returns. */
     void put(String name, Path content) throws IOException;
+
+    /** Stores a small object. */
+    default void put(String name, byte[] content) throws IOException {
+        Path scratch = Files.createTempFile("tidemark", null);
+        try {
+            put(name, Files.write(scratch, content));
+        } finally {
+            Files.deleteIfExists(scratch);
+        }
+    }
 
     /** Stores a text. It is written to the file {@code scratch} first, which is removed afterwards. */
     default void putText(String name, String text, Path scratch) throws IOException {

@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +43,8 @@ public record StreamObjects(String folder) {
     private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned|cut|follows)/.*");
     private static final Pattern SEGMENT = Pattern.compile(
             ".*/log/[\\d-]+/(\\d{13,19})-(\\d{20})_(\\d{13,19})-(\\d{20})_(\\d{10})(?:_(\\d{1,18}))?\\.seg");
+    private static final Pattern NUMBERED = Pattern.compile("\\d{10}-\\d{10}(\\..*)?");
+    private static final Pattern WITH_EPOCH = Pattern.compile("\\d{10}-.*");
     private static final Pattern CUT_NAME = Pattern.compile("![0-9a-f]{64}/");
     private static final Pattern PRUNED = Pattern.compile(".*/pruned/(\\d{13,19})-(\\d{20})");
     /**
@@ -118,7 +119,7 @@ public record StreamObjects(String folder) {
     /** The number of a record, or of a {@link ContentList}, within its epoch; -1 for any other name. */
     public static long numberOf(String name) {
         String file = name.substring(name.lastIndexOf('/') + 1);
-        return file.matches("\\d{10}-\\d{10}(\\..*)?") ? Long.parseLong(file, 11, 21, 10) : -1;
+        return NUMBERED.matcher(file).matches() ? Long.parseLong(file, 11, 21, 10) : -1;
     }
 
     /** The folder's path below a data directory's {@code archive}. */
@@ -141,7 +142,12 @@ public record StreamObjects(String folder) {
 
     /** Formats the number of an epoch or a record for a name. */
     public static String number(long n) {
-        return String.format(Locale.ROOT, "%010d", n);
+        return padded(n, 10);
+    }
+
+    private static String padded(long n, int digits) {
+        String text = Long.toString(n);
+        return "0".repeat(Math.max(0, digits - text.length())) + text;
     }
 
     /** The folder of an object: its name up to and including the last slash. */
@@ -204,7 +210,7 @@ public record StreamObjects(String folder) {
     }
 
     private static String text(Position position) {
-        return String.format(Locale.ROOT, "%013d-%020d", position.ms(), position.seq());
+        return padded(position.ms(), 13) + "-" + padded(position.seq(), 20);
     }
 
     /**
@@ -242,6 +248,6 @@ public record StreamObjects(String folder) {
     /** The epoch of the owner that has stored a record. */
     public static long epochOfRecord(String name) {
         String file = name.substring(name.lastIndexOf('/') + 1);
-        return file.matches("\\d{10}-.*") ? Long.parseLong(file, 0, 10, 10) : 0;
+        return WITH_EPOCH.matcher(file).matches() ? Long.parseLong(file, 0, 10, 10) : 0;
     }
 }

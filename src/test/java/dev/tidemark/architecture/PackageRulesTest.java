@@ -26,6 +26,7 @@ import dev.tidemark.archive.shared.Moves;
 import dev.tidemark.archive.shared.QueueCatalog;
 import dev.tidemark.archive.shared.QueueChanges;
 import dev.tidemark.archive.shared.QueueInTier;
+import dev.tidemark.archive.shared.RestoredQueue;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.StreamRecord;
@@ -303,6 +304,7 @@ class PackageRulesTest {
                 private static final Set<Class<?>> SEEN_BY_ALL = Set.of(
                         StreamArchive.class,
                         SharedQueue.class,
+                        RestoredQueue.class,
                         QueueCatalog.class,
                         QueueChanges.class,
                         QueueInTier.class,

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.StreamInfo;
+import dev.tidemark.read.BackupState;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamCopy;
 import dev.tidemark.simulation.machine.Dice;
@@ -14,6 +15,7 @@ import dev.tidemark.simulation.machine.World;
 import dev.tidemark.tier.backup.Backup;
 import dev.tidemark.tier.backup.BackupSource;
 import io.vertx.core.AsyncResult;
+import io.vertx.core.CompositeFuture;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -84,24 +86,44 @@ final class BackupRequests implements BackupSource {
         List<Listed> all = new ArrayList<>();
         for (int number = 0; number < site.plan.shards(); number++) {
             int shard = number;
-            for (StreamInfo stream : ask(shard, "list shard " + shard, () -> {}, backend -> list(backend, shard))) {
-                all.add(new Listed(
-                        stream.id(),
-                        stream.settings().spread(),
-                        stream.settings().isCollection()));
-            }
+            all.addAll(ask(shard, "list shard " + shard, () -> {}, backend -> list(backend, shard)));
         }
         all.sort(Comparator.comparing(stream -> stream.id().name()));
         return all;
     }
 
-    private static Future<List<StreamInfo>> list(Backend backend, int shard) {
+    @Override
+    public List<Listed> streams(String after, int limit) throws IOException {
+        world.count("second lists of a backup");
+        return streams().stream()
+                .filter(stream -> stream.id().name().value().compareTo(after) > 0)
+                .limit(limit)
+                .toList();
+    }
+
+    private static Future<Listed> listed(Backend backend, StreamInfo stream) {
+        return BackupState.of(backend.reads(), stream.id(), stream.settings())
+                .map(state -> new Listed(
+                        stream.id(),
+                        stream.settings().spread(),
+                        stream.settings().isCollection(),
+                        sent(state)));
+    }
+
+    private static State sent(BackupState state) {
+        return state == null ? null : new State(state.end(), state.record(), sent(state.journal()));
+    }
+
+    private static Future<List<Listed>> list(Backend backend, int shard) {
         Backend part = backend.spreading() == null
                 ? backend
                 : backend.spreading().served().get(shard);
         return part == null
                 ? Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the shard isn't here"))
-                : Future.succeededFuture(part.ingest().streams(List.of(""), "", 1_000));
+                : Future.all(part.ingest().streams(List.of(""), "", 1_000).stream()
+                                .map(stream -> listed(backend, stream))
+                                .toList())
+                        .map(CompositeFuture::list);
     }
 
     @Override

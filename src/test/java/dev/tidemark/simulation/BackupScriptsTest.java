@@ -6,18 +6,27 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
+import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.tier.StreamObjects;
+import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -224,6 +233,80 @@ class BackupScriptsTest {
             // This also checks the tier that a cluster's restore makes.
             backups.complete();
             assertTrue(backups.objects().keySet().stream().anyMatch(name -> name.startsWith("member-2/")));
+        });
+    }
+
+    @Test
+    void aBackupAsksOnlyAboutTheStreamsThatHaveChanged() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.YOUNG, scene -> {
+            List<String> names = List.of("a", "b", "c", "d", "e");
+            names.forEach(name -> scene.archive(name, "first"));
+            scene.call(backend -> backend.groups()
+                    .put(new GroupId(new StreamName("c"), "workers"), Start.EARLIEST, Map.of(), Groups.Existing.KEEP));
+            Backups backups = new Backups(scene.world, scene.site, scene.model, scene.writers);
+            Set<String> asked = new TreeSet<>();
+            BackupRequests.Meanwhile counting = new BackupRequests.Meanwhile() {
+                @Override
+                public void beside(StreamName copied) {
+                    asked.add(copied.owner().value());
+                }
+            };
+            assertTrue(backups.run(true, counting));
+            assertEquals(Set.copyOf(names), asked);
+
+            scene.awaitIdle("b");
+            asked.clear();
+            scene.append("d", "second");
+            scene.create("e", Map.of("live_max_events", 7));
+            assertTrue(backups.run(true, counting));
+            assertEquals(Set.of("a", "d"), asked, "the first stream is always asked");
+            assertTrue(scene.kept("b").isIdle());
+            assertEquals(2, backups.restored(new StreamName("d")).events().size());
+            assertEquals(
+                    7L,
+                    backups.restored(new StreamName("e")).record().settings().get(Setting.LIVE_MAX_EVENTS));
+        });
+    }
+
+    @Test
+    void anErasureBetweenASmallSegmentAndItsRecordIsInTheBackup() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, "", scene -> {
+            scene.archive("a", "first");
+            Position secret = scene.append("b", "secret");
+            scene.archive("b", "second");
+            scene.archive("c", "first");
+            Backups backups = new Backups(scene.world, scene.site, scene.model, scene.writers);
+            assertTrue(backups.run(true, new BackupRequests.Meanwhile() {
+                @Override
+                public void aroundPiece(StreamName copied, int number, Supplier<Future<?>> read) {
+                    var unused = read.get();
+                    if (copied.value().equals("c") && number == 0) {
+                        scene.call(
+                                backend -> backend.erasures().event(new StreamName("b"), ErasingClient.text(secret)));
+                    }
+                }
+            }));
+            assertFalse(backups.restored(new StreamName("b")).record().erasure().isEmpty());
+        });
+    }
+
+    @Test
+    void aFleetThatIsRestoredIntoTheSharedQueueAloneHasItsGap() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, "", scene -> {
+            scene.archive("a", "first", "second");
+            Position once = scene.appendOnce("a", "third");
+            Backups backups = new Backups(scene.world, scene.site, scene.model, scene.writers);
+            backups.complete();
+            scene.append("a", "lost");
+            backups.restore(new OfflineRestore.Options(
+                    false, false, false, new OfflineRestore.Fleet(1, new Generation(7), StreamSettings.DEFAULT)));
+            scene.start();
+            assertTrue(scene.kept("a").isYoung());
+            assertEquals(once, scene.appendOnce("a", "third"));
+            scene.append("a", "fourth");
+            ScriptedClient.Read read = scene.read("a");
+            assertEquals(List.of("first", "second", "third", "fourth"), read.events());
+            assertEquals(List.of(once), read.gaps().stream().map(Gap::from).toList());
         });
     }
 }

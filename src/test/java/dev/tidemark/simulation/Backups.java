@@ -3,9 +3,11 @@ package dev.tidemark.simulation;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cluster.init.ClusterInit;
 import dev.tidemark.cluster.init.ClusterRestore;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
@@ -47,6 +49,7 @@ final class Backups {
     private final Model model;
     private final Writers writers;
     private final Dice dice;
+    private final Dice fleets;
 
     private BackupStore store = new BackupStore();
     /** The streams for which a run into this store has reported a hole. */
@@ -72,6 +75,7 @@ final class Backups {
         this.site = site;
         this.model = model;
         dice = world.dice("backups");
+        fleets = world.dice("restored fleets");
     }
 
     /** Kills the next run. */
@@ -234,7 +238,8 @@ final class Backups {
             Map<StreamName, RestoredStream> before = restored;
             boolean hasStream = TierContents.of(store).streams().stream()
                     .anyMatch(stream -> !stream.record().id().name().isHidden());
-            restored = hasStream ? offline(() -> RestoredStream.allOf(store, scratch())) : Map.of();
+            OfflineRestore.Fleet fleet = fleet();
+            restored = hasStream ? offline(() -> RestoredStream.allOf(store, scratch(), fleet)) : Map.of();
             world.count("backups that were restored and read");
             promises.checkRestored(restored, before, claims);
             for (RestoredStream stream : restored.values()) {
@@ -314,6 +319,11 @@ final class Backups {
         }
     }
 
+    /** Every second restore takes the streams for a fleet. */
+    private OfflineRestore.Fleet fleet() {
+        return fleets.oneIn(2) ? null : new OfflineRestore.Fleet(1, Generation.random(fleets), StreamSettings.DEFAULT);
+    }
+
     private Path scratch() {
         return site.data.resolveSibling("restored");
     }
@@ -370,14 +380,10 @@ final class Backups {
             restoreCluster(store, shards);
         } else {
             Path data = site.owner.machine.remains();
+            OfflineRestore.Options options = new OfflineRestore.Options(false, false, false, fleet());
             var unused = offline(() -> {
                 Disk.deleteTree(data);
-                return OfflineRestore.run(
-                                store,
-                                data,
-                                new OfflineRestore.Options(false, false, false),
-                                stream -> {},
-                                progress -> {})
+                return OfflineRestore.run(store, data, options, stream -> {}, progress -> {})
                         .leftOut();
             });
         }

@@ -1,11 +1,14 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchivedOrdinals;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
-import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.archive.shared.SharedFiles;
+import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Gap;
@@ -41,20 +44,40 @@ record RestoredStream(
 
     /** Restores a backup into a new directory, reads all that is there, and removes the directory. */
     static Map<StreamName, RestoredStream> allOf(ObjectStore backup, Path directory) throws IOException {
+        return allOf(backup, directory, null);
+    }
+
+    static Map<StreamName, RestoredStream> allOf(ObjectStore backup, Path directory, OfflineRestore.Fleet fleet)
+            throws IOException {
         Map<StreamId, List<String>> damage = new HashMap<>();
         OfflineRestore.run(
                 backup,
                 directory,
-                new OfflineRestore.Options(false, false, false),
+                new OfflineRestore.Options(false, false, false, fleet),
                 stream -> damage.put(stream.stream(), stream.damage()),
                 progress -> {});
         Remains remains = new Remains();
         remains.searchFiles(directory);
         Map<StreamName, RestoredStream> all = new TreeMap<>();
         Path root = directory.resolve("archive");
-        try (Archive archives = new Archive(root, Restore.LIMITS, () -> 0)) {
-            for (StreamRecord record : new StreamRecords(root).listReadOnly().streams()) {
-                all.put(record.id().name(), read(record, archives.stream(record), damage.get(record.id()), remains));
+        try (DataDirectory data = DataDirectory.open(directory);
+                Archive archives = new Archive(root, Restore.LIMITS, () -> 0)) {
+            StreamRecords records = new StreamRecords(root);
+            List<StreamRecord> folders = records.listReadOnly().streams();
+            for (StreamRecord record : folders) {
+                if (fleet == null || !record.id().name().isShared()) {
+                    all.put(
+                            record.id().name(),
+                            read(record, archives.stream(record), damage.get(record.id()), remains));
+                }
+            }
+            if (fleet != null) {
+                SharedQueue queue = new SharedFiles(data, records, archives).openIfThere(folders);
+                for (StreamRecord record : queue.catalog().streams(generation -> true)) {
+                    all.put(
+                            record.id().name(),
+                            read(record, queue.archive(record.id()), damage.get(record.id()), remains));
+                }
             }
         }
         Disk.deleteTree(directory);
@@ -62,7 +85,7 @@ record RestoredStream(
     }
 
     private static RestoredStream read(
-            StreamRecord record, StreamArchive archive, List<String> damage, Remains remains) {
+            StreamRecord record, ArchiveAppender archive, List<String> damage, Remains remains) {
         archive.open();
         NavigableMap<Position, Event> events = new TreeMap<>();
         List<Gap> gaps = new ArrayList<>(archive.removed());

@@ -126,9 +126,12 @@ public final class QueueCatalog implements YoungStreams {
         return rows.streams().size() - (int) moved;
     }
 
-    /** The newest event of all young streams; {@link Position#ZERO} if there is none. */
+    /** The newest event of all young streams whose ids are times; {@link Position#ZERO} if there is none. */
     public Position newest() {
-        return rows.streams().stream().map(row -> row.summary().last()).reduce(Position.ZERO, Position::max);
+        return rows.streams().stream()
+                .filter(row -> !new Generation(row.generation).isAdopted())
+                .map(row -> row.summary().last())
+                .reduce(Position.ZERO, Position::max);
     }
 
     public boolean isEmpty() {

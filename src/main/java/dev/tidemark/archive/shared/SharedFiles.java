@@ -258,7 +258,7 @@ public final class SharedFiles implements Folders {
                 .orElse(null);
     }
 
-    private StreamRecord draft(StreamName name, Generation generation) {
+    StreamRecord draft(StreamName name, Generation generation) {
         return new StreamRecord(new StreamId(name, generation), SETTINGS, archives.wallMs(), false);
     }
 

@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -17,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * directory. Other words that a shell or YAML would replace are refused, because they would become the name of a folder.
  */
 public final class PathText {
-    private static final Logger LOG = LoggerFactory.getLogger(PathText.class);
+
     private static final Pattern HOME = Pattern.compile("(?:~/|\\$HOME(?:/|$)|\\$\\{HOME}(?:/|$))/*");
     private static final Pattern NULL = Pattern.compile("~|null|Null|NULL");
     private static final Pattern UNEXPANDED = Pattern.compile("^~|\\$[{(]|(?:^|/)\\$[A-Za-z_]|^%\\w+%|^%h/");
@@ -74,10 +73,11 @@ public final class PathText {
         }
         if (Files.exists(folder.resolve(text))) {
             // Expanding the path would abandon the streams that lie in this folder.
-            LOG.warn(
-                    "'{}' is taken as it is written, because {} exists; move that, or write this full path",
-                    text,
-                    folder.resolve(text).toAbsolutePath());
+            LoggerFactory.getLogger(PathText.class)
+                    .warn(
+                            "'{}' is taken as it is written, because {} exists; move that, or write this full path",
+                            text,
+                            folder.resolve(text).toAbsolutePath());
             return Path.of(text);
         }
         if (isWrapped) {

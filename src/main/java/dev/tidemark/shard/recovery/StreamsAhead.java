@@ -37,7 +37,7 @@ public record StreamsAhead(Position othersNewest, Map<Generation, Long> idsBelow
         Position newest = Position.max(archive.newest(), queue.catalog().newest());
         long nowMs = clock.wallMs();
         if (!clock.trouble().isEmpty() || !IdReservation.isFarAhead(newest.ms(), nowMs)) {
-            return none(archive.newest());
+            return none(newest);
         }
         // Any event shows the start that there was an old server.
         Position others = EventId.BEGINNING;

@@ -18,6 +18,7 @@ import dev.tidemark.tier.segment.SegmentChain;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -402,15 +403,10 @@ public final class Backup {
     }
 
     private void put(BackupFolder known, String name, String record) throws IOException {
-        Path file = Files.createTempFile("tidemark", ".json");
-        try {
-            Files.writeString(file, record);
-            store.put(name, file);
-            known.record = new ObjectStore.Stored(name, Files.size(file));
-            known.text = record;
-        } finally {
-            Files.deleteIfExists(file);
-        }
+        byte[] content = record.getBytes(StandardCharsets.UTF_8);
+        store.put(name, content);
+        known.record = new ObjectStore.Stored(name, content.length);
+        known.text = record;
     }
 
     /** The last event of a stream that the backup has; {@link Position#ZERO} if there is none. */
@@ -466,7 +462,7 @@ public final class Backup {
         reportHole(stream, known, after, received);
         StreamObjects.Range range = new StreamObjects.Range(after, received.through, StreamObjects.EPOCH);
         ObjectStore.Stored object = new ObjectStore.Stored(known.names.segment(range), received.bytes);
-        store.put(object.name(), received.file);
+        received.storeIn(store, object.name());
         boolean hasHole = !after.equals(Position.ZERO)
                 && !stream.name().isJournal()
                 && received.beginsAfter(Position.max(after, known.erased));

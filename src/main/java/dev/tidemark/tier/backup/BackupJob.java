@@ -16,10 +16,12 @@ import dev.tidemark.tier.backup.BackupSource.Part;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +52,8 @@ public final class BackupJob {
         default void warn(String text) {}
     }
 
-    private final BackupSource source;
+    private final KnownSource source;
+    private final PageFetch pages;
     private final ObjectStore store;
     private final Listener listener;
     /** The streams that this run has copied, or tried to, and hasn't marked as deleted. */
@@ -60,7 +63,8 @@ public final class BackupJob {
     private long bytesStored;
 
     public BackupJob(BackupSource source, ObjectStore store, Listener listener) {
-        this.source = source;
+        this.source = new KnownSource(source);
+        pages = new PageFetch(source, store);
         this.store = store;
         this.listener = listener;
     }
@@ -82,7 +86,7 @@ public final class BackupJob {
     /**
      * Runs the backup.
      *
-     * @param listed all streams of the server. The backup marks its other streams as deleted
+     * @param listed all streams of the server, in the order of their names. The backup marks its other streams as deleted
      * @throws IOException if the store can't be used, or is the backup of another server
      * @throws BackupSource.Unreachable if a request gets no response
      */
@@ -116,16 +120,38 @@ public final class BackupJob {
         // List all streams as incomplete first, so that even a killed run leaves a warning for a restore.
         UnfinishedRunFile.write(store, lacking);
         try {
+            eachPage(streams, (page, before) -> {
+                Map<StreamId, KnownSource.Known> known = pages.run(page, before, backup::through);
+                for (Listed stream : page) {
+                    if (!stream.isCollection()) {
+                        // Only the response to a fold has the time for the LastRunFile, so one stream asks for that.
+                        source.use(kept.isEmpty() ? null : known.get(stream.id()));
+                        backUp(stream, lacking, backup, () -> copyWithJournals(stream, backup));
+                        source.use(null);
+                    }
+                }
+            });
             // Collections come last. A source that is deleted before its turn has been copied into them by then.
-            for (Listed stream : streams.stream()
-                    .sorted(Comparator.comparing(Listed::isCollection))
-                    .toList()) {
+            for (Listed stream : streams.stream().filter(Listed::isCollection).toList()) {
                 backUp(stream, lacking, backup, () -> copyWithJournals(stream, backup));
             }
-            leaveOutDeletedSources(lacking, backup);
+            leaveOutDeletedSources(streams, lacking, backup);
         } finally {
             backup.storeList();
             UnfinishedRunFile.write(store, lacking);
+        }
+    }
+
+    private interface PageStep {
+        /** @param before the name before the page's first one; empty for none */
+        void run(List<Listed> page, String before) throws IOException;
+    }
+
+    private static void eachPage(List<Listed> streams, PageStep step) throws IOException {
+        for (int from = 0; from < streams.size(); from += PageFetch.STREAMS) {
+            step.run(
+                    streams.subList(from, Math.min(streams.size(), from + PageFetch.STREAMS)),
+                    from == 0 ? "" : streams.get(from - 1).id().name().value());
         }
     }
 
@@ -157,14 +183,20 @@ public final class BackupJob {
      * Marks the collections and their sources that were deleted after their turn. A checkpoint forgets a deleted source, so a
      * restored collection would copy it a second time. The collections are then copied again, for its last events.
      */
-    private void leaveOutDeletedSources(Set<StreamId> lacking, Backup backup) throws IOException {
+    private void leaveOutDeletedSources(List<Listed> streams, Set<StreamId> lacking, Backup backup) throws IOException {
         List<Listed> collections = kept.stream().filter(Listed::isCollection).toList();
         List<String> prefixes = collections.stream().map(this::prefixOf).toList();
-        List<Listed> deleted = kept.stream()
-                .filter(stream -> stream.isCollection()
-                        || prefixes.stream().anyMatch(stream.id().name().value()::startsWith))
-                .filter(this::isKnownToBeGone)
-                .toList();
+        List<Listed> deleted = new ArrayList<>();
+        eachPage(
+                streams,
+                (page, before) -> deleted.addAll(gone(
+                        page.stream()
+                                .filter(kept::contains)
+                                .filter(stream -> stream.isCollection()
+                                        || prefixes.stream()
+                                                .anyMatch(stream.id().name().value()::startsWith))
+                                .toList(),
+                        () -> pages.listed(before, page.size()))));
         if (deleted.isEmpty()) {
             return;
         }
@@ -184,6 +216,24 @@ public final class BackupJob {
                     () -> attempt(collection, collection.id().name(), rest));
             rest.report();
         }
+    }
+
+    /** Finds the deleted ones among some streams. A new list spares most of them a request. */
+    private List<Listed> gone(List<Listed> streams, Supplier<List<Listed>> list) {
+        Map<StreamId, BackupSource.State> states = new HashMap<>();
+        if (streams.size() > 1) {
+            list.get().forEach(stream -> states.compute(stream.id(), (id, none) -> stream.state()));
+        }
+        List<Listed> gone = new ArrayList<>();
+        for (Listed stream : streams) {
+            BackupSource.State state = states.get(stream.id());
+            source.use(state == null ? null : new KnownSource.Known(stream.id(), state, Position.ZERO, null));
+            if (isKnownToBeGone(stream)) {
+                gone.add(stream);
+            }
+        }
+        source.use(null);
+        return gone;
     }
 
     /** The prefix of a collection's sources. If its record can't be read, any stream may be one. */
@@ -214,6 +264,7 @@ public final class BackupJob {
             step.run();
             return true;
         } catch (IOException e) {
+            source.use(null);
             if (isKnownToBeGone(stream)) {
                 throw new Gone();
             }

@@ -19,8 +19,31 @@ public interface BackupSource {
     /** The member number of a {@link Part} that is a whole stream. */
     int WHOLE = -1;
 
-    /** A stream in the server's list. */
-    record Listed(StreamId id, int members, boolean isCollection) {}
+    /**
+     * A stream in the server's list.
+     *
+     * @param state null if the list doesn't have it
+     */
+    record Listed(
+            StreamId id,
+            int members,
+            boolean isCollection,
+            @Nullable State state) {
+
+        public Listed(StreamId id, int members, boolean isCollection) {
+            this(id, members, isCollection, null);
+        }
+    }
+
+    /**
+     * A stream or a journal at the time of a list.
+     *
+     * @param end the last event, if the server's archive had all events; otherwise null
+     * @param record as {@link #record} returns it
+     * @param journal the stream's journal of groups; null if it had none
+     */
+    record State(
+            @Nullable Position end, String record, @Nullable State journal) {}
 
     /** A stream or a journal, or one member of it. */
     record Part(StreamId id, int member) {
@@ -62,6 +85,13 @@ public interface BackupSource {
             return failure;
         }
     }
+
+    /**
+     * Lists some streams again.
+     *
+     * @param after names up to this one are left out; empty for none
+     */
+    List<Listed> streams(String after, int limit) throws IOException;
 
     /** Makes the server archive all final events, and returns the watermark. */
     Position fold(Part part) throws IOException;

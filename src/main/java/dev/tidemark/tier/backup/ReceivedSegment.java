@@ -16,23 +16,35 @@ import dev.tidemark.tier.segment.Segment;
 import dev.tidemark.tier.segment.SegmentBlocks;
 import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A segment that a server has sent, in a temporary file, after every byte of it was checked. Calls block; one thread. */
+/** A segment that a server has sent, after every byte of it was checked. A large one lies in a temporary file. Calls block; one thread. */
 final class ReceivedSegment implements AutoCloseable {
     private static final int PAGE_EVENTS = 10_000;
     private static final int PAGE_BYTES = 4 << 20;
     private static final long CACHE_BYTES = 4 << 20;
 
-    final Path file = Files.createTempFile("tidemark", ".seg");
+    private static final int IN_MEMORY_BYTES_MAX = 64 << 10;
+
+    /** The first bytes, which are all of a small segment. */
+    private byte[] beginning = {};
+
+    /** Null while the segment is only in memory. */
+    @Nullable
+    Path file;
+
     final CopiedGaps gaps = new CopiedGaps();
 
     /** The size; 0 if the server had nothing more. */
@@ -45,11 +57,15 @@ final class ReceivedSegment implements AutoCloseable {
     @Nullable
     Position start;
 
-    ReceivedSegment() throws IOException {}
-
     /** @throws IOException if the segment is damaged or was cut short */
     void receive(InputStream response) throws IOException {
-        bytes = Files.copy(response, file, StandardCopyOption.REPLACE_EXISTING);
+        beginning = response.readNBytes(IN_MEMORY_BYTES_MAX);
+        bytes = beginning.length;
+        if (bytes == IN_MEMORY_BYTES_MAX) {
+            try (OutputStream rest = Files.newOutputStream(file(), StandardOpenOption.APPEND)) {
+                bytes += response.transferTo(rest);
+            }
+        }
         if (bytes > 0) {
             Segment segment = Segment.open(store(), object());
             segment.each(0, gaps::take);
@@ -59,12 +75,53 @@ final class ReceivedSegment implements AutoCloseable {
         }
     }
 
+    void storeIn(ObjectStore backup, String name) throws IOException {
+        if (file == null) {
+            backup.put(name, beginning);
+        } else {
+            backup.put(name, file);
+        }
+    }
+
+    private Path file() throws IOException {
+        Path created = Files.createTempFile("tidemark", ".seg");
+        file = created;
+        return Files.write(created, beginning);
+    }
+
     private ObjectStore store() {
-        return new DirectoryStore(Disk.directoryOf(file));
+        return file == null ? new OneObject(beginning) : new DirectoryStore(Disk.directoryOf(file));
     }
 
     private ObjectStore.Stored object() {
-        return new ObjectStore.Stored(String.valueOf(file.getFileName()), bytes);
+        return new ObjectStore.Stored(file == null ? "" : String.valueOf(file.getFileName()), bytes);
+    }
+
+    /** A store that has the same object under each name, and can only be read. */
+    @SuppressWarnings("ArrayRecordComponent") // nobody compares these
+    private record OneObject(byte[] content) implements ObjectStore {
+        @Override
+        public byte[] get(String name, long from, int length) throws IOException {
+            if (from < 0 || from + length > content.length) {
+                throw new EOFException("the segment ends before byte " + (from + length));
+            }
+            return Arrays.copyOfRange(content, (int) from, (int) from + length);
+        }
+
+        @Override
+        public List<Stored> list(String prefix) {
+            return List.of();
+        }
+
+        @Override
+        public void put(String name, Path other) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void delete(String name) {
+            throw new UnsupportedOperationException();
+        }
     }
 
     /** True if the segment begins after a position, so that the events in between are missing. */
@@ -138,6 +195,8 @@ final class ReceivedSegment implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        Files.deleteIfExists(file);
+        if (file != null) {
+            Files.deleteIfExists(file);
+        }
     }
 }

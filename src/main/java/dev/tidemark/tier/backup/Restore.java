@@ -7,6 +7,7 @@ import dev.tidemark.archive.ArchiveRebuild;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.shared.RestoredQueue;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
@@ -139,6 +140,11 @@ public final class Restore {
     private @Nullable Archive opened;
 
     private boolean writesLongFiles;
+
+    private @Nullable YoungRestore young;
+
+    /** The hidden streams of the shared queue that {@link #young} has begun. */
+    private List<StreamId> ownQueue = List.of();
 
     /** The archives that are being written. */
     private final Map<StreamId, ArchiveRebuild> writing = new ConcurrentHashMap<>();
@@ -531,11 +537,21 @@ public final class Restore {
             moved(() -> done + " of " + count + " streams are restored, " + (sum >> 20) + " MiB of events");
         };
         List<BackedUpStream> complete = new ArrayList<>();
-        try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
+        try (Archive archives = new Archive(root, LIMITS, foldMs::get);
+                RestoredQueue queue = young == null || hasQueue || count < young.streamsMin()
+                        ? null
+                        : young.queue().apply(root)) {
+            ownQueue = queue == null ? List.of() : queue.folders();
             if (writesLongFiles) {
                 archives.boundFilesBy(defaultBounds(streams));
             }
             ParallelRequests.Work<BackedUpStream, Written> writeOne = stream -> {
+                Restored small = young == null || queue == null ? null : young.write(stream, store, queue);
+                if (small != null) {
+                    done.addAndGet(small.stream().name().isHidden() ? 0 : 1);
+                    taken.accept(0);
+                    return new Written(stream, small);
+                }
                 records.create(stream.record());
                 try {
                     Restored restored = rebuild(archives, stream, stream.needed(), foldMs::set, taken);
@@ -558,6 +574,9 @@ public final class Restore {
                         complete.add(whole.stream);
                         report.accept(whole.result);
                     }));
+            if (queue != null) {
+                queue.force();
+            }
         }
         written.addAll(complete);
         if (complete.size() < streams.size()) {
@@ -584,6 +603,11 @@ public final class Restore {
         if (lacksSegments || !restored.damage().isEmpty()) {
             missingInQueue = restored.after(stream.findings()).damage();
         }
+    }
+
+    /** Makes {@link #run(Path)} write the small streams of a fleet into a shared queue, unless the store has one. */
+    public void writeYoungStreams(YoungRestore rules) {
+        young = rules;
     }
 
     /** Makes the restore write long files. */
@@ -661,8 +685,7 @@ public final class Restore {
 
     /** Removes the folders that earlier runs have left unfinished, and those that are outdated. */
     private void removeUnwritten(Path root) throws IOException {
-        Set<Path> good = written.stream()
-                .flatMap(Restore::withIndex)
+        Set<Path> good = Stream.concat(ownQueue.stream(), written.stream().flatMap(Restore::withIndex))
                 .map(stream -> Archive.folderOf(root, stream))
                 .collect(Collectors.toSet());
         for (Path name : Disk.entries(root)) {

@@ -26,6 +26,10 @@ public final class UnfinishedRunFile {
 
     private UnfinishedRunFile() {}
 
+    public static boolean isIn(ObjectStore backup) throws IOException {
+        return !backup.list(FILE).isEmpty();
+    }
+
     /** Replaces the list of incomplete streams; an empty list removes the file. */
     public static void write(ObjectStore backup, Collection<StreamId> streams) throws IOException {
         if (streams.isEmpty()) {

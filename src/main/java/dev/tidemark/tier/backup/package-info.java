@@ -8,6 +8,10 @@
  *
  * <p><b>Backups are pulled over HTTP</b>, so the server writes to no path that a client names.
  *
+ * <p><b>A run costs its changes.</b> The list of streams has each stream's end, record and journal, so an unchanged
+ * stream needs no request ({@code PageFetch}, {@code KnownSource}). The record is compared as a whole, because a server
+ * that was restored can reach the same revision by other changes.
+ *
  * <p>In a backup, a stream's groups are in {@code s/!1fgroups!2fNAME}, and the members of spread streams in
  * {@code member-0/} and so on. All members end at the same position.
  *

@@ -73,6 +73,11 @@ class BackupJobIT implements BackupSource, BackupJob.Listener {
         }
     }
 
+    @Override
+    public List<Listed> streams(String after, int limit) {
+        return List.of();
+    }
+
     private int failuresOfARun() throws IOException {
         notes.clear();
         requests.clear();

@@ -3,6 +3,7 @@ package dev.tidemark.tier.backup;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveContract;
@@ -82,7 +83,7 @@ class ReceivedSegmentIT {
         DirectoryStore backup = new DirectoryStore(dir.resolve("backup"));
         try (ReceivedSegment old = receive(stored, 0);
                 ReceivedSegment received = receive(sent, 0)) {
-            backup.put("old.seg", old.file);
+            old.storeIn(backup, "old.seg");
             SegmentChain chain = SegmentChain.EMPTY.with(new SegmentChain.Part(
                     new ObjectStore.Stored("old.seg", old.bytes),
                     new StreamObjects.Range(Position.ZERO, old.through, StreamObjects.EPOCH)));
@@ -95,15 +96,24 @@ class ReceivedSegmentIT {
     @ValueSource(booleans = {false, true})
     void aSegmentKnowsItsRangeAndItsEvents(boolean isCompressed) throws IOException {
         files.blocks = isCompressed;
-        Path file;
         try (ReceivedSegment received = receive("12468", 2)) {
-            file = received.file;
             assertEquals(at(8), received.through);
             assertTrue(received.beginsAfter(at(1)));
             assertFalse(received.beginsAfter(at(2)));
             for (int digit = 3; digit <= 9; digit++) {
                 assertEquals(digit % 2 == 0, received.accountsFor(at(digit), Sample.GENERATION));
             }
+        }
+    }
+
+    @Test
+    void aLargeSegmentPassesThroughAFileThatIsRemoved() throws IOException {
+        byte[] noise = new byte[100_000];
+        Path file;
+        try (ReceivedSegment received = new ReceivedSegment()) {
+            assertThrows(IOException.class, () -> received.receive(new ByteArrayInputStream(noise)));
+            file = received.file;
+            assertEquals(noise.length, Files.size(file));
         }
         assertFalse(Files.exists(file));
     }
