@@ -1,24 +1,13 @@
 package dev.tidemark.loadtest.compare.streams;
 
-import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.compare.fleet.FleetRate;
 import dev.tidemark.loadtest.compare.measure.CompareOptions;
-import dev.tidemark.loadtest.compare.measure.FoldLag;
-import dev.tidemark.loadtest.compare.measure.Times;
-import dev.tidemark.loadtest.compare.measure.Watch;
 import dev.tidemark.loadtest.compare.report.Side;
-import dev.tidemark.loadtest.compare.report.Unit;
-import dev.tidemark.loadtest.system.KafkaServer;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Quiet streams and small machines: first tails, first appends, memory and overload. Each row is measured by itself.
@@ -33,8 +22,8 @@ import java.util.regex.Pattern;
  *       that created them, Redis, and a control.
  *   <li><b>{@code kill}</b>: CPU time until ready, and of requests with a producer to 1,000 stored streams, after a
  *       kill. The server has the prepared classes of {@code bin/tidemark}.
- *   <li><b>{@code memory}</b>: 64 writers send batches of 100 to 1,000 streams. Then the archives must have as many
- *       events as were acknowledged. Beside: Redis, Kafka.
+ *   <li><b>{@code memory}</b>: 64 writers send batches of 100 to 1,000 streams; see {@link BusyWrites}. Beside: a
+ *       small live log, Redis, Kafka.
  *   <li><b>{@code small}, {@code overload}</b>: The same with a heap of 512 MiB, and with 256 MiB and a Redis of 128
  *       MiB.
  *   <li><b>{@code tails}</b>: The newest event of 10,000 idle streams from {@code /v1/tails}. Then all are followed,
@@ -50,9 +39,6 @@ public record QuietRun(CompareOptions options) {
     public static final List<String> ROWS = List.of(
             "idle", "live", "open", "kill", "memory", "small", "overload", "fleet", "launcher", "tails", "follows");
 
-    private static final int WRITERS = 64;
-    private static final int BATCH = 100;
-
     /** Measures a row, and gives its section of the results. */
     public String run(String row, String head) throws IOException, InterruptedException {
         return switch (row) {
@@ -66,13 +52,12 @@ public record QuietRun(CompareOptions options) {
             case "kill" -> "## A start after a kill\n\n" + head + new ColdStarts(options).run(builds());
             case "launcher" ->
                 "## A fleet's memory\n\n" + head + new FleetRate(options, 20 * options.streams(), true).memory();
-            case "memory" -> "## Memory without readers\n\n" + head + writes(UnaryOperator.identity(), true);
-            case "small" -> "## A heap of 512 MiB\n\n" + head + writes(start -> start.withJvm("-Xmx512m"), false);
+            case "memory" -> "## Memory without readers\n\n" + head + writes().besidePeers();
+            case "small" -> "## A heap of 512 MiB\n\n" + head + writes().within(start -> start.withJvm("-Xmx512m"));
             case "overload" ->
                 "## A heap of 256 MiB, and a Redis of 128 MiB\n\n" + head
-                        + writes(
-                                start -> start.withJvm("-Xmx256m").with(Map.of("TIDEMARK_REDIS_MAXMEMORY", "128MiB")),
-                                false);
+                        + writes().within(start ->
+                                start.withJvm("-Xmx256m").with(Map.of("TIDEMARK_REDIS_MAXMEMORY", "128MiB")));
             default ->
                 "## A fleet without the launcher\n\n" + head
                         + new FleetRate(options, 20 * options.streams(), false).run();
@@ -88,65 +73,7 @@ public record QuietRun(CompareOptions options) {
         return builds;
     }
 
-    private String writes(UnaryOperator<Tidemark.Start> limits, boolean withPeers)
-            throws IOException, InterruptedException {
-        StreamLoad load = new StreamLoad(options.payload(), options.streams(), BATCH, WRITERS, false);
-        StreamTurns turns = new StreamTurns(options);
-        Map<String, StreamCell.Turn> sides = new LinkedHashMap<>();
-        builds().forEach((title, start) -> sides.put(title, () -> write(limits.apply(start), load)));
-        if (withPeers && options.peers().contains("redis")) {
-            sides.put("Redis", () -> turns.redis(load));
-        }
-        if (withPeers && options.peers().contains("kafka")) {
-            String missing = KafkaServer.missing(KeyedKafka.classPath(options));
-            if (missing.isEmpty()) {
-                sides.put("Kafka", new KeyedKafka(options, load, turns.forced())::best);
-            } else {
-                System.out.println("left out: " + missing);
-            }
-        }
-        String base = (options.hasOld() ? Side.OLDER : Side.TIDEMARK).title();
-        StreamCell cell = new StreamCell(Unit.EVENTS.number(load.streams()), true);
-        List<String> failures = cell.measure(sides, options.rounds(), base);
-        if (failures.stream().anyMatch(turn -> turn.endsWith(", " + Side.TIDEMARK.title()))) {
-            throw new IOException("failed: " + failures);
-        }
-        return WRITERS + " writers send batches of " + BATCH + " for " + options.sustainedSeconds()
-                + " s. Tidemark's memory includes its Redis. " + StreamCell.MARKS + "\n\n"
-                + StreamCell.details("streams", List.of(cell), List.of(base));
-    }
-
-    private Watch.Result write(Tidemark.Start start, StreamLoad load) throws IOException, InterruptedException {
-        try (Tidemark server = Tidemark.start(start)) {
-            new StreamTurns(options).make(server, load.streams());
-            Watch watch = new Watch(server);
-            Watch.Result result = watch.during(
-                    new Times(options.jitSeconds(), options.sustainedSeconds()),
-                    load.http(server.port(), watch),
-                    load.connections());
-            long lacking = load.streams() + watch.counted() - archived(server, load.streams());
-            if (lacking > 0) {
-                throw new IOException("the archives lack " + lacking + " acknowledged events");
-            }
-            return result.with(String.format(
-                    Locale.ROOT,
-                    "JVM alone: %,.0f MiB; refused with the warm-up: %,d; all others are archived",
-                    watch.ownAnonymousMiB(),
-                    watch.refusedInAll()));
-        }
-    }
-
-    /** Waits for the folds, and counts the events of all streams. */
-    private static long archived(Tidemark server, int streams) throws IOException, InterruptedException {
-        QuietStreams.await("the folds don't end", () -> server.metric(FoldLag.METRIC) == 0);
-        Pattern count = Pattern.compile("\"archived_events\":(\\d+)");
-        LongAdder events = new LongAdder();
-        QuietStreams.each(server, streams, (http, stream) -> {
-            String read = http.expect(200, Http.get(StreamLoad.path(stream) + "?limit=1"))
-                    .text();
-            Matcher found = count.matcher(read);
-            events.add(found.find() ? Long.parseLong(found.group(1)) : 0);
-        });
-        return events.sum();
+    private BusyWrites writes() throws IOException {
+        return new BusyWrites(options, builds());
     }
 }
