@@ -179,7 +179,10 @@ final class SliceCheck {
     /** Checks the order of the slice's ids, and collects its ordinals. Returns the id of the last event. */
     private Position take() {
         Position end = slices.get(slices.size() - 1).last();
-        Position before = fold.archive.readableThrough();
+        if (!Slice.rises(slices, fold.archive.readableThrough())) {
+            throw new IllegalStateException(
+                    "the ids through " + end + " don't rise from above " + fold.archive.readableThrough());
+        }
         for (Slice slice : slices) {
             Chunk chunk = slice.chunk();
             // Collect runs of consecutive ordinals of one stripe, from `first` to before `next`, and add each at once.
@@ -187,11 +190,7 @@ final class SliceCheck {
             long first = chunk.ordinal(slice.from());
             long next = first;
             for (int i = slice.from(); i < slice.to(); i++) {
-                Position id = chunk.position(i);
-                if (!id.isAfter(before)) {
-                    throw new IllegalStateException("event " + id + " can't follow " + before);
-                }
-                before = id;
+
                 if (chunk.ordinal(i) != next || chunk.stripe(i) != stripe) {
                     accounted.get(stripe).add(new OrdinalRange(first, next - 1));
                     stripe = chunk.stripe(i);
@@ -201,7 +200,8 @@ final class SliceCheck {
                 next++;
                 // If this event arrived before the slice's end, all lower ordinals of its stripe are due; see the class
                 // comment.
-                if (next - 1 > dueThrough[stripe] && !chunk.entry(i).isAfter(end)) {
+                if (next - 1 > dueThrough[stripe]
+                        && !(chunk.hasOwnEntry(i) && chunk.entry(i).isAfter(end))) {
                     dueThrough[stripe] = next - 1;
                 }
                 EventExtras extras = chunk.extras(i);
@@ -211,7 +211,7 @@ final class SliceCheck {
             }
             accounted.get(stripe).add(new OrdinalRange(first, next - 1));
         }
-        return before;
+        return end;
     }
 
     /** Adds a record to {@link #missing} for each ordinal of a stripe that is due and has no event. */

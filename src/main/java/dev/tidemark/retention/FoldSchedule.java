@@ -15,6 +15,15 @@ import java.util.function.IntSupplier;
 final class FoldSchedule {
     /** Size at which sealed events are folded at once. */
     private static final long SEALED_BYTES = 1 << 20;
+
+    /**
+     * With many busy streams, that size is each one's share of these bytes. So the events that wait for their folds take a bounded part of the heap and of
+     * Redis, whatever the rate.
+     */
+    private static final long SEALED_BYTES_OF_ALL = 384L << 20;
+
+    /** A smaller share would cost more in folds than it saves. */
+    private static final long SEALED_BYTES_MIN = 128 << 10;
     /**
      * Events of adopted streams may wait longer if many streams wait: on average there is one fold in so many milliseconds. Redis still has the events, and the
      * adopter asks for a fold before that ends. With thousands of keys that change now and then, rare folds are what keeps the server's load low.
@@ -108,8 +117,15 @@ final class FoldSchedule {
     /** True if the unfolded events are to be folded as soon as some of them are sealed. */
     private boolean isPressing(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
         return stream.foldSoonThrough().isAfter(status.watermark())
-                || memory.slabBytesAfter(status.watermark()) >= SEALED_BYTES
+                || memory.slabBytesAfter(status.watermark()) >= sealedBytesMax(stream)
                 || (windowCountsFromMs(memory, status) <= clock.wallMs() && exceedsWindow(stream, memory, status));
+    }
+
+    /** Shares differ by up to a half in each direction, so that streams with equal loads don't all reach theirs at once. */
+    private long sealedBytesMax(LiveStream stream) {
+        long share = Math.max(SEALED_BYTES_MIN, SEALED_BYTES_OF_ALL / Math.max(1, waiting));
+        return Math.min(
+                SEALED_BYTES, share / 2 + Math.floorMod(stream.id().name().hashCode() * 0x9E3779B1L, share));
     }
 
     /** True if the unfolded events alone are more than the live log may keep. */

@@ -96,9 +96,9 @@ class LauncherTest {
 
     @Test
     void aUsersShareOfPausesReplacesOurs() throws Exception {
-        assertTrue(flags(17, Map.of(), "serve").contains("-XX:GCTimeRatio=3"));
+        assertTrue(flags(17, Map.of(), "serve").contains("-XX:GCTimeRatio=2"));
         assertFalse(flags(17, Map.of("JDK_JAVA_OPTIONS", "-XX:GCTimeRatio=20"), "serve")
-                .contains("GCTimeRatio=3"));
+                .contains("GCTimeRatio=2"));
     }
 
     @ParameterizedTest

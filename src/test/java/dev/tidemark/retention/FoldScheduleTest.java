@@ -100,6 +100,26 @@ class FoldScheduleTest {
     }
 
     @Test
+    void manyBusyStreamsShareTheBytesThatMayWait() {
+        KeeperWorld world = new KeeperWorld(Map.of());
+        FoldSchedule schedule = beat(world);
+        NewEvent event = NewEvent.json(("\"" + "x".repeat(60_000) + "\"").getBytes(StandardCharsets.UTF_8));
+        succeeded(world.append(List.of(event)));
+        world.seal();
+        schedule.waiting = 1_000_000;
+        assertFalse(schedule.isDue(world.liveStream(), FoldStatus.NONE), "a small fold isn't worth its cost");
+
+        for (int i = 0; i < 9; i++) {
+            succeeded(world.append(List.of(event)));
+        }
+        world.seal();
+        schedule.waiting = 100;
+        assertFalse(schedule.isDue(world.liveStream(), FoldStatus.NONE));
+        schedule.waiting = 1_000;
+        assertTrue(schedule.isDue(world.liveStream(), FoldStatus.NONE));
+    }
+
+    @Test
     void moreThanTheWindowIsDueAtOnceWhetherToFoldOrToTrim() {
         KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_EVENTS, 2L));
         succeeded(world.append(3));

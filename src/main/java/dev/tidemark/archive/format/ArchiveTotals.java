@@ -205,20 +205,20 @@ public final class ArchiveTotals {
         }
     }
 
-    /** Counts the events of a slice of stripe 0, and their producers. */
+    /** Counts the events of a slice, and their producers. */
     public void events(Slice slice) {
         Chunk chunk = slice.chunk();
-        Counter counter = counter(0);
         for (int i = slice.from(); i < slice.to(); i++) {
+            Counter counter = counter(chunk.stripe(i));
+            counter.events++;
             counter.last = Math.max(counter.last, chunk.ordinal(i));
             EventExtras extras = chunk.extras(i);
             if (extras != null && extras.producer() != null) {
                 producers.event(chunk.position(i));
             }
         }
-        counter.events += slice.count();
         events += slice.count();
-        last = slice.last();
+        last = slice.count() == 0 ? last : slice.last();
     }
 
     private void events(Excerpt excerpt, Block block) {

@@ -147,7 +147,7 @@ public final class ExcerptCodec {
     /** First size of a buffer for excerpts. */
     static final int BUFFER_AT_FIRST = 1 << 10;
     /** {@link #trim} keeps a buffer of up to this size. */
-    static final int BUFFER_KEPT = 64 << 10;
+    static final int BUFFER_KEPT = 4 << 10;
 
     /** Greatest size of an event's excerpt besides its payload. A larger one is refused, never cut. */
     public static final int OVERHEAD_BYTES_MAX = 64 << 10;

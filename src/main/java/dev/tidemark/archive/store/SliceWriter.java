@@ -178,14 +178,13 @@ final class SliceWriter {
             appended.wrote(into.write(appended.cycle, codec.bytes(), codec.length()), block.count());
         }
         for (Slice slice : piece.events()) {
-            Chunk chunk = slice.chunk();
-            for (int i = slice.from(); i < slice.to(); i++) {
-                if (block == null) {
-                    codec.event(chunk, i);
+            if (block == null) {
+                for (int i = slice.from(); i < slice.to(); i++) {
+                    codec.event(slice.chunk(), i);
                     appended.wrote(into.write(appended.cycle, codec.bytes(), codec.length()));
                 }
-                appended.event(chunk.position(i), chunk.stripe(i), chunk.ordinal(i), chunk.extras(i));
             }
+            appended.events(slice);
         }
     }
 
@@ -197,17 +196,17 @@ final class SliceWriter {
         if (events > Limits.SLICE_EVENTS_MAX) {
             throw refused("a slice of " + events + " events is too large; allowed are " + Limits.SLICE_EVENTS_MAX);
         }
+        if (!Slice.rises(slices, appended.last)) {
+            throw refused("ids must rise, from above " + appended.last);
+        }
         Position last = appended.last;
         for (Slice slice : slices) {
             Chunk chunk = slice.chunk();
+            last = slice.count() == 0 ? last : slice.last();
             for (int i = slice.from(); i < slice.to(); i++) {
-                if (Position.compare(chunk.ms(i), chunk.seq(i), last.ms(), last.seq()) <= 0) {
-                    throw refused("ids must rise: " + chunk.position(i) + " after " + last);
-                }
-                last = chunk.position(i);
                 int bytes = ExcerptCodec.bytesMax(chunk, i);
                 if (bytes > archive.excerptBytesMax()) {
-                    throw refused("event " + last + " takes up to " + bytes + " bytes; allowed are "
+                    throw refused("event " + chunk.position(i) + " takes up to " + bytes + " bytes; allowed are "
                             + archive.excerptBytesMax());
                 }
             }

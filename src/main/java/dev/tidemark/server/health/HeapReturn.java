@@ -33,7 +33,7 @@ public final class HeapReturn {
         try {
             HotSpotDiagnosticMXBean machine = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
             if (machine != null && machine.getVMOption("UseG1GC").getValue().equals("true")) {
-                setDefault(machine, FREE_PERCENT_MIN, 20);
+                setDefault(machine, FREE_PERCENT_MIN, 15);
                 setDefault(machine, FREE_PERCENT_MAX, 50);
                 return setDefault(machine, INTERVAL, ms);
             }
