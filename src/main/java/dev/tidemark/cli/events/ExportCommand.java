@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -91,19 +93,23 @@ public final class ExportCommand extends StreamCommand {
     /** Reads the pages of a view, from the last printed event to the end. */
     private void pages(TidemarkClient client, String name, String view, Consumer<JsonFields> reader) {
         Map<String, String> query = new TreeMap<>(Map.of("view", view, "on_gap", "continue", "limit", PAGE_EVENTS));
-        String after = cursor;
-        JsonFields page;
-        do {
-            if (after != null) {
-                query.put("after", after);
-            }
-            page = get(client, query, name, "events");
+        if (cursor != null) {
+            query.put("after", cursor);
+        }
+        JsonFields page = get(client, query, name, "events");
+        for (String after = page.text("next"); after != null; after = page.text("next")) {
+            query.put("after", after);
+            // The server reads the next page while this one is printed. If that fails, it is tried again here.
+            CompletableFuture<@Nullable JsonFields> ahead =
+                    CompletableFuture.supplyAsync(() -> tryOnce(client, query, name));
             reader.accept(page);
             if (!terminal.outIsTerminal()) {
                 terminal.progress(() -> printed + " events");
             }
-            after = page.text("next");
-        } while (after != null);
+            JsonFields next = joined(ahead);
+            page = next == null ? get(client, query, name, "events") : next;
+        }
+        reader.accept(page);
         if (!page.isTrue("complete")) {
             terminal.flush();
             throw CommandFailure.refused(
@@ -175,6 +181,22 @@ public final class ExportCommand extends StreamCommand {
         Position start = Position.parseOrNull(from);
         Position own = Position.parseOrNull(id);
         return (start == null || own == null) ? from.compareTo(id) < 0 : start.isBefore(own);
+    }
+
+    private static @Nullable JsonFields joined(CompletableFuture<@Nullable JsonFields> ahead) {
+        try {
+            return ahead.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException refusal ? refusal : e;
+        }
+    }
+
+    private static @Nullable JsonFields tryOnce(TidemarkClient client, Map<String, String> query, String name) {
+        try (InputStream response = client.call("GET", query, "streams", name, "events")) {
+            return JsonFields.of(response.readAllBytes());
+        } catch (IOException | JsonFields.Malformed e) {
+            return null;
+        }
     }
 
     private JsonFields get(TidemarkClient client, Map<String, String> query, String name, String below) {
