@@ -177,6 +177,7 @@ class AccessIT {
         assertEquals(List.of(401, 401, 403, 403, 200), statuses("POST", mine + "/fold"));
         assertEquals(List.of(401, 401, 403, 403, 200), statuses("POST", mine + "/verify"));
         assertEquals(List.of(401, 401, 403, 403, 200), statuses("GET", mine + "/record"));
+        assertEquals(List.of(401, 401, 403, 403, 200), statuses("GET", "/v1/streams?backup=true"));
         assertEquals(List.of(401, 401, 403, 403, 200), statuses("GET", mine + "/segment?format=12"));
         assertEquals(List.of(401, 401, 403, 403, 404), statuses("DELETE", "/v1/streams/orders%2Fnone"));
         assertEquals(List.of(401, 401, 403, 403, 200), statuses("GET", "/metrics"));

@@ -44,6 +44,11 @@ public interface BareStream extends LiveStream {
     }
 
     @Override
+    default boolean hasOwnWindow() {
+        return false;
+    }
+
+    @Override
     default boolean isYoung() {
         return false;
     }
