@@ -73,12 +73,7 @@ public final class OfflineRestore {
             boolean acceptsLoss,
             boolean dropsAgeLimits,
             boolean dropsSizeLimits,
-            @Nullable Fleet fleet) {
-
-        public Options(boolean acceptsLoss, boolean dropsAgeLimits, boolean dropsSizeLimits) {
-            this(acceptsLoss, dropsAgeLimits, dropsSizeLimits, null);
-        }
-    }
+            @Nullable Fleet fleet) {}
 
     /**
      * The rule for a backup of many streams, whose small ones are restored into a shared queue.

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A restore names the limits that would remove events, and brings back the events that only a limit has removed. */
 class BackedUpLimitsTest {
     private static final long DAY_MS = 86_400_000;
-    private static final OfflineRestore.Options WITHOUT_LIMITS = new OfflineRestore.Options(true, true, true);
+    private static final OfflineRestore.Options WITHOUT_LIMITS = new OfflineRestore.Options(true, true, true, null);
 
     private static Backups backups(ShardScene s) {
         return new Backups(s.world, s.site, s.model, s.writers);

@@ -196,7 +196,7 @@ class BackupOfBusyTierTest {
         return Backups.offline(() -> {
             Disk.deleteTree(data);
             List<String> damage = new ArrayList<>();
-            var options = new OfflineRestore.Options(true, false, false);
+            var options = new OfflineRestore.Options(true, false, false, null);
             var outcome = OfflineRestore.run(tier, data, options, stream -> damage.addAll(stream.damage()), note -> {});
             damage.addAll(outcome.findings());
             return damage;

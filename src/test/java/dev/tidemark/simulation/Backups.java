@@ -406,7 +406,7 @@ final class Backups {
 
     /** Loses the processes, their disks, Redis and the tier, and restores the backup with options. The script starts the server. */
     void restore(boolean acceptsLoss, String... deleted) throws IOException {
-        restore(new OfflineRestore.Options(acceptsLoss, false, false), deleted);
+        restore(new OfflineRestore.Options(acceptsLoss, false, false, null), deleted);
     }
 
     /** A cluster ignores the options. */

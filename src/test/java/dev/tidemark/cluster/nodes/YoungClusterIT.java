@@ -117,7 +117,7 @@ class YoungClusterIT {
                         () -> OfflineRestore.run(
                                 tier,
                                 dir.resolve("restored"),
-                                new OfflineRestore.Options(false, false, false),
+                                new OfflineRestore.Options(false, false, false, null),
                                 stream -> {},
                                 progress -> {}))
                 .getMessage();

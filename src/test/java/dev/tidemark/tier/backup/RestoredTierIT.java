@@ -236,7 +236,11 @@ class RestoredTierIT {
             IOException refusal = assertThrows(
                     IOException.class,
                     () -> OfflineRestore.run(
-                            store, data, new OfflineRestore.Options(false, false, false), stream -> {}, note -> {}));
+                            store,
+                            data,
+                            new OfflineRestore.Options(false, false, false, null),
+                            stream -> {},
+                            note -> {}));
             assertTrue(refusal.getMessage().contains("--accept-loss"), refusal::getMessage);
             OfflineRestore.mustBeEmpty(data);
         } else {
