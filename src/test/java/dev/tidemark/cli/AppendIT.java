@@ -87,15 +87,15 @@ class AppendIT {
     }
 
     @Test
-    void aFileGoesInAsBatchesOfAtMostAThousandLinesAndTheSummaryNamesCountFirstAndLast() throws IOException {
+    void aFileGoesInAsBatchesOfAtMostTenThousandLinesAndTheSummaryNamesCountFirstAndLast() throws IOException {
         server.answer(this::keep);
-        List<String> lines = numbered(2_500);
+        List<String> lines = numbered(25_000);
         assertEquals(0, run.at(server, "append", "s", file(text(lines))));
         assertEquals(lines, stored);
         assertEquals(
-                List.of(1000, 1000, 500),
+                List.of(10_000, 10_000, 5_000),
                 server.requests().stream().map(r -> r.lines().size()).toList());
-        assertEquals("s: 2500 events, first E1, last E2500\n", run.out());
+        assertEquals("s: 25000 events, first E1, last E25000\n", run.out());
         assertEquals("", run.err());
         assertEquals("application/x-ndjson", server.requests().get(0).contentType());
     }
@@ -163,10 +163,10 @@ class AppendIT {
         server.answer(request -> stored.isEmpty()
                 ? keep(request)
                 : Answer.problem(409, "\"title\":\"Conflict\",\"detail\":\"it is finished; nothing was stored\""));
-        assertEquals(1, run.at(server, "append", "s", file(text(numbered(1_010)))));
+        assertEquals(1, run.at(server, "append", "s", file(text(numbered(10_010)))));
         assertEquals(
                 "tidemark: 409 conflict: it is finished. "
-                        + "Stored: 1000 events, up to line 1000, last id E1000; nothing after that\n",
+                        + "Stored: 10000 events, up to line 10000, last id E10000; nothing after that\n",
                 run.err());
     }
 
@@ -188,18 +188,18 @@ class AppendIT {
                         400,
                         "\"title\":\"Body can't be read\",\"detail\":\"line 4, column 2: not JSON\",\"line\":4,\"column\":2")
                 : keep(request));
-        List<String> lines = new ArrayList<>(numbered(1_010));
-        lines.add(1_002, "");
-        lines.set(1_004, "bad");
+        List<String> lines = new ArrayList<>(numbered(10_010));
+        lines.add(10_002, "");
+        lines.set(10_004, "bad");
         assertEquals(1, run.at(server, "append", "s", file(text(lines))));
         assertEquals(
-                "tidemark: 400 body can't be read: line 1005, column 2: not JSON; one JSON value a line is needed;"
+                "tidemark: 400 body can't be read: line 10005, column 2: not JSON; one JSON value a line is needed;"
                         + " --text stores lines of text, --split reads an array or JSON that spans lines, and --whole makes one"
                         + " event of all. CSV must be converted first. "
-                        + "Stored: 1000 events, up to line 1000, last id E1000; nothing after that\n",
+                        + "Stored: 10000 events, up to line 10000, last id E10000; nothing after that\n",
                 run.err());
         assertEquals("", run.out());
-        assertEquals(1_000, stored.size());
+        assertEquals(10_000, stored.size());
     }
 
     @Test
@@ -290,10 +290,10 @@ class AppendIT {
             Answer answer = keepOnce(request);
             return number % 4 == 2 ? Answer.none() : answer;
         });
-        List<String> lines = numbered(2_500);
+        List<String> lines = numbered(25_000);
         assertEquals(0, run.at(server, "append", "s", file(text(lines))), run::err);
         assertEquals(lines, stored);
-        assertEquals("s: 2500 events, first E1, last E2500\n", run.out());
+        assertEquals("s: 25000 events, first E1, last E25000\n", run.out());
         assertTrue(server.requests().size() > 4);
     }
 
@@ -443,7 +443,7 @@ class AppendIT {
     void aRunThatGoesOnForeverPassesRequestsThatTheServerHasLost() {
         server.answer(request ->
                 server.requests().size() > 4 ? FINISHED : request.producer().endsWith(" 2") ? GAP : keep(request));
-        List<String> lines = numbered(2_500);
+        List<String> lines = numbered(25_000);
         assertEquals(
                 0,
                 run.input(text(lines)).at(server, "append", "s", "--retry-for", "forever", "--expire-after", "1h"),

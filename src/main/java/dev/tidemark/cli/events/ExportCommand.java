@@ -240,9 +240,11 @@ public final class ExportCommand extends StreamCommand {
         boolean isFinish = fields.isTrue("finish");
         String id = fields.text("id", "");
         boolean isOfRedis = id.indexOf('-') > 0;
-        members.append(isOfRedis ? "\"" + ExportNotes.REDIS_ID + "\":\"" : "\"id\":\"")
-                .append(id)
-                .append("\",");
+        if (!id.isEmpty()) {
+            members.append(isOfRedis ? "\"" + ExportNotes.REDIS_ID + "\":\"" : "\"id\":\"")
+                    .append(id)
+                    .append("\",");
+        }
         String time = fields.text(isOfRedis ? "at" : "time");
         if (time != null) {
             // A Unix time of ten digits would be read as seconds.

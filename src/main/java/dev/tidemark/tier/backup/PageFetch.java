@@ -34,6 +34,9 @@ final class PageFetch {
     private final BackupSource source;
     private final ObjectStore store;
 
+    /** True once a request got no response. The streams before that one are still copied, and its own request ends the run. */
+    private volatile boolean isUnreachable;
+
     PageFetch(BackupSource source, ObjectStore store) {
         this.source = source;
         this.store = store;
@@ -90,6 +93,9 @@ final class PageFetch {
 
     /** Any thread. */
     private Optional<Known> fetch(Known stream) {
+        if (isUnreachable) {
+            return Optional.empty();
+        }
         Part part = new Part(stream.id(), BackupSource.WHOLE);
         try {
             Position end = stream.state().end() == null
@@ -106,6 +112,9 @@ final class PageFetch {
                         : Optional.of(new Known(stream.id(), folded, stream.after(), segment));
             }
         } catch (IOException refused) {
+            return Optional.empty();
+        } catch (BackupSource.Unreachable e) {
+            isUnreachable = true;
             return Optional.empty();
         }
     }
