@@ -92,12 +92,19 @@ class AppendIT {
         List<String> lines = numbered(25_000);
         assertEquals(0, run.at(server, "append", "s", file(text(lines))));
         assertEquals(lines, stored);
-        assertEquals(
-                List.of(10_000, 10_000, 5_000),
-                server.requests().stream().map(r -> r.lines().size()).toList());
+        assertTrue(server.requests().stream().allMatch(r -> r.lines().size() <= 10_000));
         assertEquals("s: 25000 events, first E1, last E25000\n", run.out());
         assertEquals("", run.err());
         assertEquals("application/x-ndjson", server.requests().get(0).contentType());
+    }
+
+    @Test
+    void tenThousandLinesGoAsOneRequest() throws IOException {
+        server.answer(this::keep);
+        List<String> lines = numbered(10_000);
+        assertEquals(0, run.at(server, "append", "s", file(text(lines))));
+        assertEquals(
+                List.of(lines), server.requests().stream().map(Request::lines).toList());
     }
 
     @Test
@@ -164,9 +171,10 @@ class AppendIT {
                 ? keep(request)
                 : Answer.problem(409, "\"title\":\"Conflict\",\"detail\":\"it is finished; nothing was stored\""));
         assertEquals(1, run.at(server, "append", "s", file(text(numbered(10_010)))));
+        // The first request has 16 KiB.
         assertEquals(
                 "tidemark: 409 conflict: it is finished. "
-                        + "Stored: 10000 events, up to line 10000, last id E10000; nothing after that\n",
+                        + "Stored: 1693 events, up to line 1693, last id E1693; nothing after that\n",
                 run.err());
     }
 
@@ -442,8 +450,8 @@ class AppendIT {
     @Test
     void aRunThatGoesOnForeverPassesRequestsThatTheServerHasLost() {
         server.answer(request ->
-                server.requests().size() > 4 ? FINISHED : request.producer().endsWith(" 2") ? GAP : keep(request));
-        List<String> lines = numbered(25_000);
+                server.requests().size() > 40 ? FINISHED : request.producer().endsWith(" 2") ? GAP : keep(request));
+        List<String> lines = numbered(10_010);
         assertEquals(
                 0,
                 run.input(text(lines)).at(server, "append", "s", "--retry-for", "forever", "--expire-after", "1h"),
