@@ -190,7 +190,6 @@ final class SliceCheck {
             long first = chunk.ordinal(slice.from());
             long next = first;
             for (int i = slice.from(); i < slice.to(); i++) {
-
                 if (chunk.ordinal(i) != next || chunk.stripe(i) != stripe) {
                     accounted.get(stripe).add(new OrdinalRange(first, next - 1));
                     stripe = chunk.stripe(i);

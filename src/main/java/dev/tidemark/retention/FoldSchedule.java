@@ -17,8 +17,8 @@ final class FoldSchedule {
     private static final long SEALED_BYTES = 1 << 20;
 
     /**
-     * With many busy streams, that size is each one's share of these bytes. So the events that wait for their folds take a bounded part of the heap and of
-     * Redis, whatever the rate.
+     * With many busy streams, that size is each one's share of these bytes. So up to 3,000 streams together keep no more
+     * waiting events in the heap and in Redis at a higher rate.
      */
     private static final long SEALED_BYTES_OF_ALL = 384L << 20;
 

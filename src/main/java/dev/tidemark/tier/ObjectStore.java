@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Stores objects by name. Names are ASCII without {@code %}, and {@code /} divides them into parts. An object is there as a whole or not at
  * all, and is never changed. All calls block.
  */
-public interface ObjectStore {
+public interface ObjectStore extends ObjectReader {
     /** An object in a listing. */
     record Stored(String name, long bytes) {}
 
@@ -82,13 +82,6 @@ public interface ObjectStore {
             Files.deleteIfExists(scratch);
         }
     }
-
-    /**
-     * Reads a range of an object's bytes.
-     *
-     * @throws IOException if the object is missing, or ends before the range does
-     */
-    byte[] get(String name, long from, int length) throws IOException;
 
     /** Lists all objects whose names begin with a prefix, in the order of their names. */
     List<Stored> list(String prefix) throws IOException;

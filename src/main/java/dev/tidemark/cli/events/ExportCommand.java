@@ -192,17 +192,24 @@ public final class ExportCommand extends StreamCommand {
     }
 
     private static @Nullable JsonFields tryOnce(TidemarkClient client, Map<String, String> query, String name) {
-        try (InputStream response = client.call("GET", query, "streams", name, "events")) {
-            return JsonFields.of(response.readAllBytes());
+        try {
+            return request(client, query, name, "events");
         } catch (IOException | JsonFields.Malformed e) {
             return null;
         }
     }
 
+    private static JsonFields request(TidemarkClient client, Map<String, String> query, String name, String below)
+            throws IOException {
+        try (InputStream response = client.call("GET", query, "streams", name, below)) {
+            return JsonFields.of(response.readAllBytes());
+        }
+    }
+
     private JsonFields get(TidemarkClient client, Map<String, String> query, String name, String below) {
         for (int tries = 1; ; tries++) {
-            try (InputStream response = client.call("GET", query, "streams", name, below)) {
-                return JsonFields.of(response.readAllBytes());
+            try {
+                return request(client, query, name, below);
             } catch (IOException | JsonFields.Malformed e) {
                 if (tries == PAGE_TRIES) {
                     throw CommandFailure.notReachable(

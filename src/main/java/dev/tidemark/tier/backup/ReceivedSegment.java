@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.tier.DirectoryStore;
+import dev.tidemark.tier.ObjectReader;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.segment.Segment;
@@ -26,7 +27,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
-import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -89,39 +89,21 @@ final class ReceivedSegment implements AutoCloseable {
         return Files.write(created, beginning);
     }
 
-    private ObjectStore store() {
-        return file == null ? new OneObject(beginning) : new DirectoryStore(Disk.directoryOf(file));
+    private ObjectReader store() {
+        return file == null
+                ? (name, from, length) -> inMemory(from, length)
+                : new DirectoryStore(Disk.directoryOf(file));
     }
 
     private ObjectStore.Stored object() {
         return new ObjectStore.Stored(file == null ? "" : String.valueOf(file.getFileName()), bytes);
     }
 
-    /** A store that has the same object under each name, and can only be read. */
-    @SuppressWarnings("ArrayRecordComponent") // nobody compares these
-    private record OneObject(byte[] content) implements ObjectStore {
-        @Override
-        public byte[] get(String name, long from, int length) throws IOException {
-            if (from < 0 || from + length > content.length) {
-                throw new EOFException("the segment ends before byte " + (from + length));
-            }
-            return Arrays.copyOfRange(content, (int) from, (int) from + length);
+    private byte[] inMemory(long from, int length) throws EOFException {
+        if (from < 0 || from + length > beginning.length) {
+            throw new EOFException("the segment ends before byte " + (from + length));
         }
-
-        @Override
-        public List<Stored> list(String prefix) {
-            return List.of();
-        }
-
-        @Override
-        public void put(String name, Path other) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public void delete(String name) {
-            throw new UnsupportedOperationException();
-        }
+        return Arrays.copyOfRange(beginning, (int) from, (int) from + length);
     }
 
     /** True if the segment begins after a position, so that the events in between are missing. */
@@ -134,7 +116,7 @@ final class ReceivedSegment implements AutoCloseable {
         return pages(SegmentChain.EMPTY.with(new SegmentChain.Part(object(), range)), store(), generation);
     }
 
-    private static CopiedPages pages(SegmentChain segments, ObjectStore store, Generation generation) {
+    private static CopiedPages pages(SegmentChain segments, ObjectReader store, Generation generation) {
         // -1 allows events of any stripe.
         return new CopiedPages(
                 new SegmentBlocks(segments, new SegmentCache(store, CACHE_BYTES)), generation, -1, segments.through());

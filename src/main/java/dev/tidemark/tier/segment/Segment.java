@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveRebuild;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.tier.ObjectReader;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.segment.SegmentCodec.Block;
@@ -28,7 +29,7 @@ public final class Segment {
 
     private static final byte[] NOTHING = {};
 
-    private final ObjectStore store;
+    private final ObjectReader store;
     private final String name;
     private final SegmentCodec.Foot foot;
     /** The offset at which the foot begins. */
@@ -37,7 +38,7 @@ public final class Segment {
     /** The whole object, if the first request has fetched all of it; otherwise empty. */
     private final byte[] whole;
 
-    private Segment(ObjectStore store, String name, SegmentCodec.Foot foot, long blocksEnd, byte[] whole) {
+    private Segment(ObjectReader store, String name, SegmentCodec.Foot foot, long blocksEnd, byte[] whole) {
         this.whole = whole;
         this.store = store;
         this.name = name;
@@ -46,7 +47,7 @@ public final class Segment {
     }
 
     /** @throws IOException if the segment can't be read, is damaged or was cut short */
-    public static Segment open(ObjectStore store, ObjectStore.Stored object) throws IOException {
+    public static Segment open(ObjectReader store, ObjectStore.Stored object) throws IOException {
         long size = object.bytes();
         if (size < SegmentCodec.HEAD_BYTES + SegmentCodec.TAIL_BYTES) {
             throw new SegmentCodec.Damaged("it has only " + size + " bytes");

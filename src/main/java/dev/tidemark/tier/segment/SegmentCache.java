@@ -1,5 +1,6 @@
 package dev.tidemark.tier.segment;
 
+import dev.tidemark.tier.ObjectReader;
 import dev.tidemark.tier.ObjectStore;
 import java.io.IOException;
 import java.util.Arrays;
@@ -21,7 +22,7 @@ public final class SegmentCache {
 
     private static final int SEGMENTS_MAX = 500;
 
-    private final ObjectStore store;
+    private final ObjectReader store;
     private final long bytesMax;
 
     // Guarded by this object; the entry used last is at the end.
@@ -32,7 +33,7 @@ public final class SegmentCache {
     private record Group(String segment, int number) {}
 
     /** @param bytesMax greatest size of the blocks that are kept, packed */
-    public SegmentCache(ObjectStore store, long bytesMax) {
+    public SegmentCache(ObjectReader store, long bytesMax) {
         this.store = store;
         this.bytesMax = bytesMax;
     }
